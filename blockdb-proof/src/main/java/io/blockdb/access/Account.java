@@ -3,10 +3,12 @@ package io.blockdb.access;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A principal, with what it stands for at a provider of single sign-on.
+ * A principal, together with the single sign-on identity or group that it represents.
  *
- * @param identity the person or program; null if there is none, or if the caller is no admin
- * @param group the group whose members have this principal's grants; null if it is no group
+ * @param principal the principal
+ * @param identity the account of the person or program at the identity provider; null if there is none, or if the
+ *     caller is not an admin
+ * @param group the group whose members receive this principal's grants; null if the principal is not a group
  */
 public record Account(
         Principal principal,

@@ -8,21 +8,25 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * An API token without its secret. Immutable.
+ * The metadata of an API token, without its secret. Immutable.
  *
- * @param principal id of the principal that the token authenticates
- * @param id 16 hexadecimal digits
- * @param label description given by its creator; at most 128 bytes of UTF-8
- * @param expiresAt when it expires, in microseconds since the Unix epoch; 0 = never
- * @param active false once it was revoked
+ * @param principal the id of the principal that the token authenticates
+ * @param id the token's id: 16 lower-case hex digits
+ * @param label a description given by the token's creator; at most 128 bytes of UTF-8, without control characters
+ * @param expiresAt the expiry time, in microseconds since the Unix epoch; 0 if the token never expires
+ * @param active false once the token has been revoked
  */
 public record ApiToken(String principal, String id, String label, long expiresAt, boolean active) {
-    /** Maximum length of a label in bytes of UTF-8. */
+    /** The maximum length of a label, in bytes of UTF-8. */
     public static final int LABEL_LENGTH_MAX = 128;
 
     private static final Pattern LONE_SURROGATE = Pattern.compile("\\p{Cs}");
 
-    /** @throws IllegalArgumentException if an argument violates its description */
+    /**
+     * Validates the components.
+     *
+     * @throws IllegalArgumentException if an id or the label is invalid, or the expiry time is negative
+     */
     public ApiToken {
         Principal.checkId(principal);
         Principal.checkId(id);
@@ -38,17 +42,17 @@ public record ApiToken(String principal, String id, String label, long expiresAt
         }
     }
 
-    /** Whether it has expired at a time, in microseconds since the Unix epoch. */
+    /** Returns whether this token has expired at the given time, in microseconds since the Unix epoch. */
     public boolean isExpired(long timeMicros) {
         return expiresAt != 0 && expiresAt <= timeMicros;
     }
 
-    /** The same token, revoked. */
+    /** Returns a copy of this token that is marked as revoked. This does not change the database. */
     public ApiToken revoked() {
         return new ApiToken(principal, id, label, expiresAt, false);
     }
 
-    /** When it expires; empty if it never does. */
+    /** Returns the expiry time, or empty if the token never expires. */
     public Optional<Instant> expiry() {
         return TimeText.expiry(expiresAt);
     }

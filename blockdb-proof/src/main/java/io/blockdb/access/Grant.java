@@ -5,17 +5,21 @@ import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A role that a principal has. Grants are ordered by role and then table, with grants for all tables first, so a sorted
- * set has one form.
+ * The assignment of a role to a principal, for one table or for all. Grants are ordered by role and then by table, with
+ * the grant for all tables first, so a sorted set of them is canonical.
  *
- * @param table the table it applies to; null for all tables of clients, including future ones
+ * @param role the granted role
+ * @param table the table that the role applies to; null for all user tables, including future ones
  */
 public record Grant(Role role, @Nullable TableName table) implements Comparable<Grant> {
     private static final Comparator<Grant> ORDER = Comparator.comparing(Grant::role)
             .thenComparing(Grant::table, Comparator.nullsFirst(Comparator.naturalOrder()));
 
     /**
-     * @throws IllegalArgumentException if the role cannot be granted on a table alone, or the table is a system table
+     * Validates the grant.
+     *
+     * @throws IllegalArgumentException if a table is given for a role that applies to the whole database, or if the
+     *     table is a system table
      */
     public Grant {
         if (table != null && !role.isPerTable()) {
@@ -27,19 +31,23 @@ public record Grant(Role role, @Nullable TableName table) implements Comparable<
         }
     }
 
-    /** Grants a role in all tables. */
+    /** Returns a grant of a role for all tables. */
     public static Grant of(Role role) {
         return new Grant(role, null);
     }
 
-    /** Grants a role in one table. */
+    /**
+     * Returns a grant of a role for one table.
+     *
+     * @throws IllegalArgumentException if the role cannot be limited to a table, or the table is a system table
+     */
     public static Grant of(Role role, TableName table) {
         return new Grant(role, table);
     }
 
-    /** Whether this grants the role in a table. */
-    boolean covers(Role asked, TableName in) {
-        return role == asked && (table == null || table.equals(in));
+    /** Returns whether this grant gives the requested role for the given table. */
+    boolean covers(Role requestedRole, TableName requestedTable) {
+        return role == requestedRole && (table == null || table.equals(requestedTable));
     }
 
     @Override

@@ -6,19 +6,24 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group of a company's directory. Its members are those whose token of single sign-on names it.
+ * A group at a single sign-on provider. A user is a member if their token lists the group in a claim.
  *
- * @param issuer the claim {@code iss} of the tokens
- * @param claim the claim that lists the groups. Dots reach into objects, as in {@code realm_access.roles}
- * @param value the group as the claim spells it
+ * @param issuer the {@code iss} claim of the tokens
+ * @param claim the name of the claim that lists the groups. Dots select nested fields, as in {@code realm_access.roles}
+ * @param value the group's name, exactly as it appears in that claim
  */
 public record Group(String issuer, String claim, String value) {
-    /** The claim that most providers use. */
+    /** The name of the claim in which most providers list groups. */
     public static final String USUAL_CLAIM = "groups";
 
     private static final int LENGTH_MAX = 1024;
 
-    /** @throws IllegalArgumentException if a part is not valid */
+    /**
+     * Validates the components.
+     *
+     * @throws IllegalArgumentException unless the issuer and the claim have 1 to 255 printable ASCII characters, and
+     *     the value has 1 to 1,024 bytes of UTF-8 without control characters
+     */
     public Group {
         Identity.check("issuer", issuer);
         Identity.check("claim", claim);
@@ -31,14 +36,20 @@ public record Group(String issuer, String claim, String value) {
         }
     }
 
-    /** Whether the claims of a token name this group, as a text or in a list of texts. */
+    /**
+     * Returns whether a token's claims show membership of this group: the issuer matches, and the claim is the group's
+     * name or a list that contains it.
+     */
     public boolean isIn(Map<String, ?> claims) {
         Object found = valueAt(claims, claim);
         return issuer.equals(claims.get("iss"))
                 && (found instanceof Collection<?> list ? list.contains(value) : value.equals(found));
     }
 
-    /** A name on the way may have dots of its own, as a URL does. The longest name counts. */
+    /**
+     * Looks up a dotted path in nested claims, and returns null if it is absent. A claim's name may itself contain
+     * dots, as a URL does, so the longest matching name is tried first.
+     */
     private static @Nullable Object valueAt(Map<?, ?> object, String path) {
         Object found = object.get(path);
         for (int dot = path.lastIndexOf('.'); found == null && dot >= 0; dot = path.lastIndexOf('.', dot - 1)) {

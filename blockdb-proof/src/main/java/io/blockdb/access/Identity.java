@@ -1,16 +1,21 @@
 package io.blockdb.access;
 
 /**
- * An account at a provider of single sign-on. It is personal data, so the ledger keeps it only in an erasable value.
+ * An account at a single sign-on provider. This is personal data, so the ledger stores it only in an erasable value.
  *
- * @param issuer the claim {@code iss} of the account's tokens
- * @param subject their claim {@code sub}
- * @param name the name of its principal
+ * @param issuer the {@code iss} claim of the account's tokens
+ * @param subject the {@code sub} claim of those tokens
+ * @param name the name of the account's principal
  */
 public record Identity(String issuer, String subject, String name) {
     private static final int LENGTH_MAX = 255;
 
-    /** @throws IllegalArgumentException if a part is not valid */
+    /**
+     * Validates the components.
+     *
+     * @throws IllegalArgumentException unless the issuer and the subject have 1 to 255 printable ASCII characters, and
+     *     the name is a valid principal name
+     */
     public Identity {
         check("issuer", issuer);
         check("subject", subject);

@@ -9,16 +9,16 @@ import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 
 /**
- * The stored form of a password: its PBKDF2-HMAC-SHA256 hash, with a salt and the number of rounds, so that a later
- * version can use more rounds. Checking a password takes as long as hashing it: about 0.2 seconds of one core.
+ * The stored form of a password: a salted PBKDF2-HMAC-SHA256 hash. The iteration count (rounds) is stored with it, so
+ * that a later release can raise the default. Checking a password takes as long as hashing it: about 0.2 seconds of one
+ * core.
  *
- * <p>Passwords are converted to Unicode's NFC form, so the same letters are the same password, however a keyboard
- * encodes them.
+ * <p>Passwords are normalised to Unicode NFC, so it does not matter how a keyboard encodes accented letters.
  *
- * <p>Threading: immutable; the calling thread computes the hashes.
+ * <p>Threading: immutable and thread-safe. Hashes are computed in the calling thread.
  */
 public final class PasswordHash {
-    /** Rounds for a new hash (OWASP's recommendation for PBKDF2-HMAC-SHA256). */
+    /** The default iteration count for a new hash, which is OWASP's recommendation for PBKDF2-HMAC-SHA256. */
     public static final int ROUNDS = 600_000;
 
     /** Length of the salt in bytes. */
@@ -30,7 +30,7 @@ public final class PasswordHash {
     /** Maximum number of characters of a password, which limits the work of hashing. */
     public static final int PASSWORD_LENGTH_MAX = 1024;
 
-    /** Maximum number of rounds in a stored hash. A hash with more is rejected as invalid. */
+    /** The maximum iteration count of a stored hash. A hash with a higher count is rejected as invalid. */
     private static final int ROUNDS_MAX = 100_000_000;
 
     private static final int HASH_LENGTH = 32;
@@ -50,8 +50,8 @@ public final class PasswordHash {
      * Hashes a new password.
      *
      * @param salt {@link #SALT_LENGTH} random bytes
-     * @param rounds number of rounds: {@link #ROUNDS}, or a configured number
-     * @throws IllegalArgumentException if the password is too short or too long
+     * @param rounds the iteration count: {@link #ROUNDS}, or a configured number
+     * @throws IllegalArgumentException unless the password has 8 to 1,024 characters
      */
     public static PasswordHash of(char[] password, byte[] salt, int rounds) {
         if (password.length < PASSWORD_LENGTH_MIN || password.length > PASSWORD_LENGTH_MAX) {
@@ -62,9 +62,9 @@ public final class PasswordHash {
     }
 
     /**
-     * Restores a stored hash.
+     * Recreates a password hash from its stored components. The arrays are copied.
      *
-     * @throws IllegalArgumentException if {@link #of} could not have produced it
+     * @throws IllegalArgumentException if the iteration count is out of range, or an array has the wrong length
      */
     public static PasswordHash kept(int rounds, byte[] salt, byte[] hash) {
         if (rounds < 1 || rounds > ROUNDS_MAX || salt.length != SALT_LENGTH || hash.length != HASH_LENGTH) {
@@ -75,31 +75,31 @@ public final class PasswordHash {
     }
 
     /**
-     * Takes as long as checking a password with this number of rounds, and returns false. Callers use it if there is no
-     * such user, so that the time does not reveal that.
+     * Performs a dummy password check with the given iteration count, and returns false. Call this for an unknown user,
+     * so that the response time does not reveal whether the user exists.
      */
     public static boolean matchesNothing(char[] password, int rounds) {
         return new PasswordHash(rounds, new byte[SALT_LENGTH], new byte[HASH_LENGTH]).matches(password);
     }
 
-    /** Whether a password is the right one. The time does not depend on how similar they are. */
+    /** Returns whether a password matches this hash. The hashes are compared in constant time. */
     public boolean matches(char[] password) {
         return password.length > 0
                 && password.length <= PASSWORD_LENGTH_MAX
                 && MessageDigest.isEqual(hash, derive(password, salt, rounds));
     }
 
-    /** Number of rounds. */
+    /** Returns the PBKDF2 iteration count. */
     public int rounds() {
         return rounds;
     }
 
-    /** A copy of the salt. */
+    /** Returns a copy of the salt. */
     public byte[] salt() {
         return salt.clone();
     }
 
-    /** A copy of the hash. */
+    /** Returns a copy of the 32-byte hash. */
     public byte[] hash() {
         return hash.clone();
     }
@@ -118,7 +118,7 @@ public final class PasswordHash {
         }
     }
 
-    /** The algorithm and the number of rounds, without the salt and the hash. */
+    /** Returns the algorithm and the iteration count, without the salt and the hash. */
     @Override
     public String toString() {
         return ALGORITHM + " with " + rounds + " rounds";

@@ -8,15 +8,17 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * A user or a program with access to the database. This class alone decides what its roles allow.
+ * A user or service account with access to the database. Its {@code may…} methods are the only definition of what each
+ * role allows.
  *
  * <p>Immutable.
  *
- * @param id 16 hexadecimal digits, random and never reused; recorded as the author of what the principal writes. It
- *     does not reveal who that is
- * @param name login name, 1 to 128 bytes of UTF-8; unique among the active principals, except those of single sign-on
- * @param active false after it was removed, which is final; it then has no rights
- * @param grants its grants, sorted and without duplicates; empty after it was removed
+ * @param id 16 lower-case hex digits, random and never reused. The id is recorded as the author of the principal's
+ *     writes, and reveals nothing about the person
+ * @param name the login name, 1 to 128 bytes of UTF-8; unique among the active principals, except among those that use
+ *     single sign-on
+ * @param active false once the principal has been removed, which is permanent and ends all its permissions
+ * @param grants the principal's grants, sorted and without duplicates; empty after removal
  */
 public record Principal(String id, String name, boolean active, List<Grant> grants) {
     /** Maximum number of grants of a principal. */
@@ -28,8 +30,10 @@ public record Principal(String id, String name, boolean active, List<Grant> gran
     private static final Pattern ID = Pattern.compile("[0-9a-f]{16}");
 
     /**
-     * @throws IllegalArgumentException if an argument violates its description, or there are more than
-     *     {@link #GRANTS_MAX} grants
+     * Validates the components, and sorts and deduplicates the grants.
+     *
+     * @throws IllegalArgumentException if the id or the name is invalid, or there are more than {@link #GRANTS_MAX}
+     *     grants
      */
     public Principal {
         checkId(id);
@@ -50,19 +54,28 @@ public record Principal(String id, String name, boolean active, List<Grant> gran
         return List.copyOf(new TreeSet<>(grants));
     }
 
-    /** @throws IllegalArgumentException if the text does not have the form of an id */
+    /**
+     * Checks the format of a principal's or token's id.
+     *
+     * @throws IllegalArgumentException unless the string consists of 16 lower-case hex digits
+     */
     public static void checkId(String id) {
         if (!isId(id)) {
             throw new IllegalArgumentException("'" + id + "' is not a valid id: expected 16 of the digits 0-9, a-f");
         }
     }
 
-    /** Whether a text has the form of an id. */
+    /** Returns whether a string has the format of an id: 16 lower-case hex digits. */
     public static boolean isId(String text) {
         return ID.matcher(text).matches();
     }
 
-    /** @throws IllegalArgumentException if the name is not valid */
+    /**
+     * Checks that a string is a valid principal name: 1 to 128 bytes of UTF-8, without colons or control characters,
+     * and without white space at either end.
+     *
+     * @throws IllegalArgumentException if the name is invalid
+     */
     public static void checkName(String name) {
         byte[] utf8 = name.getBytes(StandardCharsets.UTF_8);
         if (utf8.length == 0 || utf8.length > NAME_LENGTH_MAX) {
@@ -81,7 +94,7 @@ public record Principal(String id, String name, boolean active, List<Grant> gran
         }
     }
 
-    /** Whether a text can be a name. */
+    /** Returns whether a string is a valid principal name, as defined by {@link #checkName}. */
     public static boolean isName(String text) {
         try {
             checkName(text);
@@ -91,17 +104,22 @@ public record Principal(String id, String name, boolean active, List<Grant> gran
         }
     }
 
-    /** The same principal with other grants. */
+    /** Returns a copy of this principal with its grants replaced. This does not change the database. */
     public Principal with(Collection<Grant> changed) {
         return new Principal(id, name, active, List.copyOf(changed));
     }
 
-    /** The same principal, removed. */
+    /**
+     * Returns a copy of this principal that is marked as removed, and has no grants. This does not change the database.
+     */
     public Principal removed() {
         return new Principal(id, name, false, List.of());
     }
 
-    /** Whether it may read the values of a table. */
+    /**
+     * Returns whether this principal may read a table's values. System tables require the role auditor or admin, and
+     * nobody may read a {@linkplain TableName#isWithheld withheld} table.
+     */
     public boolean mayRead(TableName table) {
         if (table.isWithheld()) {
             return false;
@@ -109,17 +127,20 @@ public record Principal(String id, String name, boolean active, List<Grant> gran
         return isAdmin() || (table.isSystem() ? has(Role.AUDITOR) : covers(Role.READER, table));
     }
 
-    /** Whether it may write to a table. */
+    /** Returns whether this principal may write to a table. Nobody may write to a system table. */
     public boolean mayWrite(TableName table) {
         return !table.isSystem() && (isAdmin() || covers(Role.WRITER, table));
     }
 
-    /** Whether it may read headers and leaf data of all tables, and proofs of their entries. */
+    /**
+     * Returns whether this principal may read block headers, and the metadata (leaf data) and proofs of the entries in
+     * all tables.
+     */
     public boolean mayAudit() {
         return isAdmin() || has(Role.AUDITOR);
     }
 
-    /** Whether it may do everything. */
+    /** Returns whether this principal is active and has the role {@link Role#ADMIN}, which includes all others. */
     public boolean isAdmin() {
         return has(Role.ADMIN);
     }

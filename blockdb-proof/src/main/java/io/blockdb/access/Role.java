@@ -3,15 +3,21 @@ package io.blockdb.access;
 import java.util.Arrays;
 import java.util.Locale;
 
-/** What a principal may do. Roles are independent: none includes another, except {@link #ADMIN}, which includes all. */
+/**
+ * A set of permissions that can be granted to a principal. No role includes another, except that {@link #ADMIN}
+ * includes all.
+ */
 public enum Role {
-    /** Reads values of one table or of all tables. */
+    /** May read the values of one table or of all tables. */
     READER(true),
-    /** Writes to one table or to all tables, but does not read. */
+    /** May write to one table or to all tables. This does not include reading. */
     WRITER(true),
-    /** Reads checkpoints, headers, leaf data, proofs and system tables, but no values of clients' tables. */
+    /**
+     * May read checkpoints, block headers, entry metadata (leaf data), proofs and system tables, but not the values of
+     * user tables.
+     */
     AUDITOR(false),
-    /** Does everything, on all tables. */
+    /** Has all permissions, for all tables. */
     ADMIN(false);
 
     private final boolean perTable;
@@ -20,15 +26,15 @@ public enum Role {
         this.perTable = perTable;
     }
 
-    /** Whether it can be granted for a single table. */
+    /** Returns whether this role can be granted for a single table. */
     public boolean isPerTable() {
         return perTable;
     }
 
     /**
-     * Returns the role with this name.
+     * Parses {@code reader}, {@code writer}, {@code auditor} or {@code admin}.
      *
-     * @throws IllegalArgumentException if there is none
+     * @throws IllegalArgumentException if the name is anything else
      */
     public static Role parse(String name) {
         for (Role role : values()) {
@@ -40,7 +46,7 @@ public enum Role {
                 "'" + name + "' is not a role: expected one of " + Arrays.toString(values()));
     }
 
-    /** The name that users write and that the ledger stores. */
+    /** Returns the role's name in lower case, as users write it and the ledger stores it. */
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT);

@@ -9,15 +9,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The text of an API token, as a client sends it: {@code bdb_<id of the principal>_<id of the token>_<secret>}, where
- * the secret is 256 random bits in base64url. The database stores only its SHA-256. The ids are not secret; they
- * identify the stored token.
+ * An API token as a client sends it, including its secret:
+ * {@code bdb_<id of the principal>_<id of the token>_<secret>}. The secret consists of 256 random bits in base64url,
+ * and the database stores only its SHA-256. The two ids are not secret, and identify the stored token.
  *
- * <p>The prefix makes tokens recognisable to programs that search for leaked secrets. {@link #toString} does not show
- * the secret.
+ * <p>The fixed prefix lets secret scanners recognise leaked tokens. {@link #toString} omits the secret.
  */
 public final class TokenText {
-    /** Bytes of randomness in a token. */
+    /** The length of a token's secret in bytes, before base64url encoding. */
     public static final int SECRET_LENGTH = 32;
 
     private static final String ALGORITHM = "SHA-256";
@@ -35,9 +34,10 @@ public final class TokenText {
     }
 
     /**
-     * Creates a new token.
+     * Creates a token from the ids of its principal and of itself, and a secret.
      *
      * @param secret {@link #SECRET_LENGTH} random bytes
+     * @throws IllegalArgumentException if an id is invalid, or the secret has another length
      */
     public static TokenText of(String principal, String id, byte[] secret) {
         Principal.checkId(principal);
@@ -49,28 +49,31 @@ public final class TokenText {
                 principal, id, Base64.getUrlEncoder().withoutPadding().encodeToString(secret));
     }
 
-    /** Parses a token; null if the text does not have the form of one. */
+    /**
+     * Parses a token that a client has presented, or returns null if the string is malformed. This does not
+     * authenticate the token.
+     */
     public static @Nullable TokenText parse(String shown) {
         Matcher matcher = FORM.matcher(shown);
         return matcher.matches() ? new TokenText(matcher.group(1), matcher.group(2), matcher.group(3)) : null;
     }
 
-    /** Id of the principal that it claims to belong to. */
+    /** Returns the id of the principal that this token claims to belong to. */
     public String principal() {
         return principal;
     }
 
-    /** Id of the token that it claims to be. */
+    /** Returns the token id that is embedded in this token. */
     public String id() {
         return id;
     }
 
-    /** The complete token. Show it only once, and only to its owner. */
+    /** Returns the complete token, including the secret. Show it only once, and only to its owner. */
     public String reveal() {
         return "bdb_" + principal + "_" + id + "_" + secret;
     }
 
-    /** The SHA-256 of the secret, which is the stored form. */
+    /** Returns the SHA-256 of the encoded secret, which is what the database stores. */
     public byte[] digest() {
         try {
             return MessageDigest.getInstance(ALGORITHM).digest(secret.getBytes(StandardCharsets.US_ASCII));
@@ -79,12 +82,12 @@ public final class TokenText {
         }
     }
 
-    /** Whether the secret has this digest. The time does not depend on how similar they are. */
+    /** Returns whether this token's secret has the given digest. The digests are compared in constant time. */
     public boolean matches(byte[] digest) {
         return MessageDigest.isEqual(digest(), digest);
     }
 
-    /** Names the token, without the secret. */
+    /** Returns the ids of the token and its principal, without the secret. */
     @Override
     public String toString() {
         return "token " + id + " of " + principal;

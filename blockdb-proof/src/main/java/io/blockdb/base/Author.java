@@ -9,18 +9,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The author of an entry. A write on behalf of an end user has the author {@code ID/USER} or {@code ID/USER#REFERENCE},
- * where {@code ID} is the id of a principal, or empty. The ledger proves that the principal has named this user, and
- * not that the user has acted.
+ * The author of an entry, in parsed form. For a write on behalf of an end user, the ledger stores {@code ID/USER} or
+ * {@code ID/USER#REFERENCE}, where {@code ID} is a principal's id or empty. The ledger proves that the principal named
+ * this user, not that the user acted.
  *
  * <p>Immutable.
  *
- * @param principal who wrote: the id of a principal, or empty. Without an end user, a program may have given any text
- * @param endUser on whose behalf; empty if the write names nobody
- * @param reference why, such as the number of a ticket; empty if there is none
+ * @param principal the id of the principal that wrote the entry, or empty. If there is no end user, this can be any
+ *     string that an application chose
+ * @param endUser the user on whose behalf the entry was written; empty if there is none
+ * @param reference the reason for the write, such as a ticket number; empty if there is none
  */
 public record Author(String principal, String endUser, String reference) {
-    /** The author of a write that records none. */
+    /** The empty author, for a write that records none. */
     public static final Author NONE = new Author("", "", "");
 
     private static final int REFERENCE_LENGTH_MAX = 100;
@@ -30,13 +31,25 @@ public record Author(String principal, String endUser, String reference) {
     private static final Pattern WITH_END_USER =
             Pattern.compile("(" + PRINCIPAL + ")/(" + END_USER + ")(?:#(.+))?", Pattern.DOTALL);
 
-    /** What the command follow appends to a reference when a change may show more than its user did. */
-    private static final Pattern MARK = Pattern.compile(" \\| may include (?:a migration|earlier changes)\\z");
+    /**
+     * The suffix that the PostgreSQL connector appends to a reference if an entry may include changes that its user did
+     * not make.
+     */
+    private static final Pattern CONNECTOR_SUFFIX =
+            Pattern.compile(" \\| may include (?:a migration|earlier changes)\\z");
 
-    /** Other users and references are shown in quotes, so that no part of them seems to name a principal. */
-    private static final Pattern PLAIN = Pattern.compile("(?![0-9a-f]{16})[\\p{L}\\p{N} @._|:+-]+");
+    /**
+     * Matches the end users and references that {@link #describe} shows without quotes. All others are quoted, so that
+     * no part of them can be mistaken for a principal.
+     */
+    private static final Pattern UNQUOTED = Pattern.compile("(?![0-9a-f]{16})[\\p{L}\\p{N} @._|:+-]+");
 
-    /** @throws IllegalArgumentException if the parts could not be told apart in the ledger */
+    /**
+     * Checks that the components can be parsed back unambiguously from their stored form.
+     *
+     * @throws IllegalArgumentException if there is a reference without an end user, if the end user contains {@code /}
+     *     or {@code #}, or if there is an end user and {@code principal} is neither empty nor an id
+     */
     public Author {
         if (endUser.isEmpty()) {
             require(reference.isEmpty(), LONE_REFERENCE);
@@ -49,7 +62,10 @@ public record Author(String principal, String endUser, String reference) {
         }
     }
 
-    /** Reads an author as the ledger has it. A text of any other form names no end user. */
+    /**
+     * Parses an author string as stored in the ledger. A string that does not have the form {@code ID/USER} or
+     * {@code ID/USER#REFERENCE} becomes the {@link #principal}, without an end user.
+     */
     public static Author parse(String text) {
         Matcher parts = WITH_END_USER.matcher(text);
         return parts.matches()
@@ -58,12 +74,13 @@ public record Author(String principal, String endUser, String reference) {
     }
 
     /**
-     * The author that a write on behalf of an end user asks for. A server adds the principal. Neither text can ever be
-     * erased, so name the user by an id.
+     * Creates an author for a write on behalf of an end user, without a principal. A server adds the principal itself.
+     * Neither string can ever be erased from the ledger, so identify the user by an id rather than by name.
      *
-     * @param endUser 1 to 128 bytes of UTF-8 without {@code /} and {@code #}
+     * @param endUser 1 to 128 bytes of UTF-8, without {@code /} and {@code #}
      * @param reference 1 to 100 bytes of UTF-8, or null
-     * @throws IllegalArgumentException also if a text has a control character, or white space at one of its ends
+     * @throws IllegalArgumentException if a string violates those limits, contains a control character, or begins or
+     *     ends with white space
      */
     public static Author onBehalfOf(String endUser, @Nullable String reference) {
         return new Author(
@@ -73,17 +90,23 @@ public record Author(String principal, String endUser, String reference) {
     }
 
     /**
-     * The end user for any login name. Most names stay as they are. Others get a substitute, such as
-     * {@code eve%23EXT%23@corp.example} for {@code eve#EXT#@corp.example}. No two names get the same end user, and
-     * {@link #matches} finds a substitute by the real name. Apply this only once to a name.
+     * Converts an arbitrary login name to a valid end user. Most names are unchanged. The others get an escaped
+     * substitute, such as {@code eve%23EXT%23@corp.example} for {@code eve#EXT#@corp.example}. Different names never
+     * give the same result, and {@link #matches} finds a substitute by the original name. The conversion is not
+     * idempotent, so apply it only once.
      *
-     * @return what {@link #onBehalfOf} accepts, unless the name is empty
+     * @return an end user that {@link #onBehalfOf} accepts, unless the name is empty
      */
     public static String endUserOf(String login) {
         return SubstituteName.of(login);
     }
 
-    /** As {@link #onBehalfOf}, for the optional fields of a request. Without both it is {@link #NONE}. */
+    /**
+     * Creates an author from a request's optional end user and reference, with the checks of {@link #onBehalfOf}.
+     * Returns {@link #NONE} if both are null.
+     *
+     * @throws IllegalArgumentException if an argument is invalid, or there is a reference without an end user
+     */
     public static Author requested(@Nullable String endUser, @Nullable String reference) {
         if (endUser == null) {
             require(reference == null, LONE_REFERENCE);
@@ -97,7 +120,7 @@ public record Author(String principal, String endUser, String reference) {
         require(
                 utf8.length > 0 && utf8.length <= lengthMax,
                 what + " must have 1 to " + lengthMax + " bytes, has " + utf8.length);
-        // Decoders put U+FFFD in the place of bytes that are no UTF-8. Then two names could become one.
+        // Reject U+FFFD too: decoders substitute it for invalid UTF-8, so two different names could become equal.
         require(new String(utf8, UTF_8).equals(text) && text.indexOf(0xFFFD) < 0, what + " is not valid UTF-8");
         require(text.chars().noneMatch(Character::isISOControl), what + " must not have a control character");
         require(text.equals(text.strip()), what + " must not begin or end with white space, found '" + text + "'");
@@ -110,22 +133,30 @@ public record Author(String principal, String endUser, String reference) {
         }
     }
 
-    /** Whether the write was made on somebody's behalf. */
+    /** Returns whether the write was made on behalf of an end user. */
     public boolean hasEndUser() {
         return !endUser.isEmpty();
     }
 
-    /** The same end user and reference, named by a principal. */
+    /** Returns a copy with the given principal id, and the same end user and reference. */
     public Author through(String id) {
         return new Author(id, endUser, reference);
     }
 
     /**
-     * Whether a search for an author finds this one. An id finds all that its principal has written, and never an end
-     * user. {@code USER} and {@code /USER} find an end user through any principal, and {@code ID/USER} through one.
-     * {@code #REFERENCE} narrows the last two. It also finds the reference with a mark of the command {@code follow} at
-     * its end, such as {@code T-17 | may include a migration}. Without a reference, {@code USER} may also be the real
-     * name of a {@linkplain #endUserOf substitute}.
+     * Returns whether this author matches a search pattern. An author without an end user matches only its exact
+     * string. For an author with an end user, the patterns are:
+     * <ul>
+     *   <li>{@code ID}: everything that the principal with this id wrote. An id never matches an end user.
+     *   <li>{@code USER} or {@code /USER}: this end user, through any principal.
+     *   <li>{@code ID/USER}: this end user, through one principal.
+     *   <li>{@code /USER#REFERENCE} or {@code ID/USER#REFERENCE}: as above, but only with this reference. The stored
+     *       reference may also end with a suffix from the PostgreSQL connector, as in
+     *       {@code T-17 | may include a migration}.
+     * </ul>
+     *
+     * <p>In a pattern without a reference, {@code USER} may also be the original name of a
+     * {@linkplain #endUserOf substitute}.
      */
     public boolean matches(String wanted) {
         if (!hasEndUser()) {
@@ -134,15 +165,16 @@ public record Author(String principal, String endUser, String reference) {
         if (isSubstituteFor(wanted)) {
             return true;
         }
-        Author asked = parse(wanted);
-        if (!asked.hasEndUser()) {
+        Author pattern = parse(wanted);
+        if (!pattern.hasEndUser()) {
             return !wanted.isEmpty() && wanted.equals(PRINCIPAL.matcher(wanted).matches() ? principal : endUser);
         }
-        return asked.endUser.equals(endUser)
-                && (asked.principal.isEmpty() || asked.principal.equals(principal))
-                && (asked.reference.isEmpty()
-                        || asked.reference.equals(reference)
-                        || asked.reference.equals(MARK.matcher(reference).replaceFirst("")));
+        return pattern.endUser.equals(endUser)
+                && (pattern.principal.isEmpty() || pattern.principal.equals(principal))
+                && (pattern.reference.isEmpty()
+                        || pattern.reference.equals(reference)
+                        || pattern.reference.equals(
+                                CONNECTOR_SUFFIX.matcher(reference).replaceFirst("")));
     }
 
     private boolean isSubstituteFor(String wanted) {
@@ -153,9 +185,10 @@ public record Author(String principal, String endUser, String reference) {
     }
 
     /**
-     * The author for people, such as {@code ann, through web-shop (5f0c3a9e1b7d2c44), reference T-17}.
+     * Returns this author in human-readable form, such as
+     * {@code ann, through web-shop (5f0c3a9e1b7d2c44), reference T-17}.
      *
-     * @param name the name of the principal, or null if it is not known
+     * @param name the principal's name, or null if it is unknown
      */
     public String describe(@Nullable String name) {
         String writer = name == null ? principal : name + " (" + principal + ")";
@@ -168,10 +201,10 @@ public record Author(String principal, String endUser, String reference) {
     }
 
     private static String quoted(String text) {
-        return PLAIN.matcher(text).matches() ? text : '"' + text.replace("\"", "\"\"") + '"';
+        return UNQUOTED.matcher(text).matches() ? text : '"' + text.replace("\"", "\"\"") + '"';
     }
 
-    /** The author as the ledger has it. */
+    /** Returns the author string as stored in the ledger, which {@link #parse} reads. */
     @Override
     public String toString() {
         return hasEndUser() ? principal + "/" + endUser + (reference.isEmpty() ? "" : "#" + reference) : principal;

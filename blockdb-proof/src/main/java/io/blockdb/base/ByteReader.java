@@ -8,10 +8,10 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * Reads big-endian numbers and byte strings from a part of a file that was loaded into memory. It knows the file and
- * the offset of the part, so that reading past the end throws a {@link CorruptionException} with the location.
+ * Reads big-endian numbers and byte strings from a region of a file that has been loaded into memory. Reading past the
+ * end of the region throws a {@link CorruptionException} with the file's name and the offset.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  *
  * @hidden
  */
@@ -22,7 +22,7 @@ public final class ByteReader {
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
     private final String file;
-    /** Offset in the file of {@code array[start]}. */
+    /** The file offset that corresponds to {@code array[start]}. */
     private final long fileOffset;
 
     private final byte[] array;
@@ -31,8 +31,8 @@ public final class ByteReader {
     private int position;
 
     /**
-     * Reads {@code array[start, start + length)}, which was read from {@code file} at {@code fileOffset}. The array is
-     * not copied.
+     * Creates a reader for {@code array[start, start + length)}, which was read from {@code file} at
+     * {@code fileOffset}. The array is not copied.
      */
     public ByteReader(String file, long fileOffset, byte[] array, int start, int length) {
         if (start < 0 || length < 0 || start + length > array.length) {
@@ -46,37 +46,37 @@ public final class ByteReader {
         this.position = start;
     }
 
-    /** Bytes not read yet. */
+    /** Returns the number of unread bytes. */
     public int remaining() {
         return end - position;
     }
 
-    /** Index in the array of the next byte. */
+    /** Returns the array index of the next byte. */
     public int position() {
         return position;
     }
 
-    /** Offset in the file of the next byte. */
+    /** Returns the file offset of the next byte. */
     public long fileOffset() {
         return fileOffset + (position - start);
     }
 
-    /** The next byte, 0 to 255. */
+    /** Reads an unsigned byte, 0 to 255. */
     public int u8() throws CorruptionException {
-        return array[take(1)] & 0xff;
+        return array[advance(1)] & 0xff;
     }
 
-    /** The next two bytes, 0 to 65,535. */
+    /** Reads an unsigned 16-bit integer, 0 to 65,535. */
     public int u16() throws CorruptionException {
-        return (short) SHORT.get(array, take(2)) & 0xffff;
+        return (short) SHORT.get(array, advance(2)) & 0xffff;
     }
 
-    /** The next four bytes as a signed number. */
+    /** Reads a signed 32-bit integer. */
     public int i32() throws CorruptionException {
-        return (int) INT.get(array, take(4));
+        return (int) INT.get(array, advance(4));
     }
 
-    /** The next four bytes as a length: 0 to 2^31 - 1. */
+    /** Reads a 32-bit length, which must be 0 to 2^31 - 1. {@code what} names the field in the error message. */
     public int length32(String what) throws CorruptionException {
         int value = i32();
         if (value < 0) {
@@ -85,14 +85,15 @@ public final class ByteReader {
         return value;
     }
 
-    /** The next eight bytes as a signed number. */
+    /** Reads a signed 64-bit integer. */
     public long i64() throws CorruptionException {
-        return (long) LONG.get(array, take(8));
+        return (long) LONG.get(array, advance(8));
     }
 
-    /** An unsigned LEB128 number of at most 2^63 - 1. */
+    /** Reads an unsigned LEB128 integer of at most 2^63 - 1. */
     public long varint() throws CorruptionException {
-        // Most numbers have one or two bytes. This part is short enough to be inlined into loops over many numbers.
+        // Fast path for one or two bytes, which covers most numbers. It is short enough for the JIT to inline into
+        // decoding loops.
         int at = position;
         if (end - at >= 2) {
             int first = array[at];
@@ -121,7 +122,10 @@ public final class ByteReader {
         throw corrupt(9, "variable-length number has more than 9 bytes");
     }
 
-    /** An unsigned LEB128 number that must be at most {@code max}. */
+    /**
+     * Reads an unsigned LEB128 integer, which must be at most {@code max}. {@code what} names the field in the error
+     * message.
+     */
     public int varint(int max, String what) throws CorruptionException {
         long value = varint();
         if (value > max) {
@@ -130,40 +134,40 @@ public final class ByteReader {
         return (int) value;
     }
 
-    /** A copy of the next {@code length} bytes. */
+    /** Reads the next {@code length} bytes into a new array. */
     public byte[] bytes(int length) throws CorruptionException {
-        int from = take(length);
+        int from = advance(length);
         return Arrays.copyOfRange(array, from, from + length);
     }
 
-    /** A copy of what {@link ByteWriter#sized} has written. */
+    /** Reads a length-prefixed byte string, as written by {@link ByteWriter#sized}, into a new array. */
     public byte[] sized() throws CorruptionException {
         return bytes(varint(Integer.MAX_VALUE, "a length"));
     }
 
-    /** What {@link ByteWriter#text} has written. */
+    /** Reads a length-prefixed UTF-8 string, as written by {@link ByteWriter#text}. */
     public String text() throws CorruptionException {
         return new String(sized(), UTF_8);
     }
 
-    /** Skips {@code length} bytes, and returns the index of the first in the array. */
+    /** Skips {@code length} bytes, and returns the array index of the first of them. */
     public int skip(int length) throws CorruptionException {
-        return take(length);
+        return advance(length);
     }
 
-    /** Fails unless all bytes have been read. */
+    /** Throws if any bytes are unread. {@code what} names the structure in the error message. */
     public void expectEnd(String what) throws CorruptionException {
         if (position != end) {
             throw corrupt(end - position, what + " has " + (end - position) + " extra bytes after its end");
         }
     }
 
-    /** Creates the exception for damage at the next byte. */
+    /** Returns an exception that reports {@code length} corrupt bytes at the current position. */
     public CorruptionException corrupt(long length, String reason) {
         return new CorruptionException(file, fileOffset(), length, reason);
     }
 
-    private int take(int length) throws CorruptionException {
+    private int advance(int length) throws CorruptionException {
         if (length < 0 || length > end - position) {
             throw corrupt(
                     end - position, "needs " + length + " bytes here, but only " + (end - position) + " are left");

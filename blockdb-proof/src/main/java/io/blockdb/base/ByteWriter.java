@@ -8,9 +8,10 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * Writes big-endian numbers and byte strings into a growing array. Meant to be reused: {@link #clear} keeps the array.
+ * Writes big-endian numbers and byte strings into a growable array. An instance can be reused, because {@link #clear}
+ * keeps the array.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  *
  * @hidden
  */
@@ -23,22 +24,22 @@ public final class ByteWriter {
     private byte[] array;
     private int size;
 
-    /** Creates an empty writer with room for {@code capacity} bytes before it grows. */
+    /** Creates an empty writer with an initial capacity of at least {@code capacity} bytes. */
     public ByteWriter(int capacity) {
         array = new byte[Math.max(16, capacity)];
     }
 
-    /** Bytes written so far. */
+    /** Returns the number of bytes written so far. */
     public int size() {
         return size;
     }
 
-    /** The array with the bytes, from index 0. Growing replaces it. */
+    /** Returns the backing array, whose first {@link #size} bytes are the data. A later write may replace the array. */
     public byte[] array() {
         return array;
     }
 
-    /** A copy of the bytes written. */
+    /** Returns a copy of the bytes written so far. */
     public byte[] toBytes() {
         return Arrays.copyOf(array, size);
     }
@@ -62,14 +63,14 @@ public final class ByteWriter {
         return this;
     }
 
-    /** Writes 4 bytes. */
+    /** Writes a 32-bit integer. */
     public ByteWriter i32(int value) {
         int at = grow(4);
         INT.set(array, at, value);
         return this;
     }
 
-    /** Writes 8 bytes. */
+    /** Writes a 64-bit integer. */
     public ByteWriter i64(long value) {
         int at = grow(8);
         LONG.set(array, at, value);
@@ -101,12 +102,12 @@ public final class ByteWriter {
         return this;
     }
 
-    /** Writes the length of {@code source} as a {@link #varint}, and then all of it. */
+    /** Writes a length-prefixed byte string: the length of {@code source} as a {@link #varint}, and then its bytes. */
     public ByteWriter sized(byte[] source) {
         return varint(source.length).bytes(source);
     }
 
-    /** Writes the UTF-8 of a text as {@link #sized} does. */
+    /** Writes a string as length-prefixed UTF-8, in the format of {@link #sized}. */
     public ByteWriter text(String text) {
         return sized(text.getBytes(UTF_8));
     }
@@ -118,7 +119,7 @@ public final class ByteWriter {
         return this;
     }
 
-    /** Replaces 4 bytes that were written before. */
+    /** Overwrites the four already written bytes at index {@code at} with a 32-bit integer. */
     public void setI32(int at, int value) {
         if (at + 4 > size) {
             throw new IndexOutOfBoundsException("4 bytes at " + at + " of " + size);
@@ -134,7 +135,7 @@ public final class ByteWriter {
         size = newSize;
     }
 
-    /** Makes room for {@code count} bytes and returns where they begin. Their content is whatever the array held. */
+    /** Appends {@code count} uninitialised bytes, and returns their start index in {@link #array}. */
     public int grow(int count) {
         int at = size;
         int needed = Math.addExact(at, count);

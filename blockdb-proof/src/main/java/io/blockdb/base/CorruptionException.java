@@ -4,7 +4,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file is damaged: a checksum, a hash or a structure is wrong. The exception says where.
+ * Thrown if a file is corrupt: a checksum, a hash or a structure is wrong. The exception gives the file and the offset.
  *
  * <p>The message looks like {@code 000012.sst @40960+4096: page checksum mismatch: expected 9f3a11c2, found 9f3a11c3}.
  */
@@ -17,18 +17,21 @@ public final class CorruptionException extends IOException {
     private final String reason;
 
     /**
-     * Reports damage of {@code length} bytes at {@code offset} of {@code file}.
+     * Creates an exception for {@code length} corrupt bytes at {@code offset} in {@code file}.
      *
      * @param file the file's path relative to the data directory, or its name
-     * @param offset where the damaged structure begins, in bytes from the start of the file
-     * @param length how many bytes the damaged structure has, 0 if unknown
+     * @param offset the byte offset of the corrupt structure in the file
+     * @param length the length of the corrupt structure in bytes; 0 if it is unknown
      * @param reason what was expected and what was found
      */
     public CorruptionException(String file, long offset, long length, String reason) {
         this(file, offset, length, reason, null);
     }
 
-    /** Like the other constructor, with the exception that revealed the damage. */
+    /**
+     * Creates an exception for {@code length} corrupt bytes at {@code offset} in {@code file}, with the failure that
+     * revealed the corruption as its cause.
+     */
     public CorruptionException(String file, long offset, long length, String reason, @Nullable Throwable cause) {
         super(file + " @" + offset + (length > 0 ? "+" + length : "") + ": " + reason, cause);
         this.file = file;
@@ -37,32 +40,32 @@ public final class CorruptionException extends IOException {
         this.reason = reason;
     }
 
-    /** Returns an exception for the same damage with another reason, and this one as its cause. */
+    /** Returns an exception with the same location but a different reason, and with this exception as its cause. */
     public CorruptionException toldAs(String otherReason) {
         return new CorruptionException(file, offset, length, otherReason, this);
     }
 
-    /** Whether both report the same place. */
+    /** Returns whether another exception reports the same file and offset. */
     public boolean isAt(CorruptionException other) {
         return file.equals(other.file) && offset == other.offset;
     }
 
-    /** The damaged file: its path relative to the data directory, or its name. */
+    /** Returns the corrupt file's path relative to the data directory, or its name. */
     public String file() {
         return file;
     }
 
-    /** Where the damaged structure begins, in bytes from the start of the file. */
+    /** Returns the byte offset of the corrupt structure in the file. */
     public long offset() {
         return offset;
     }
 
-    /** What was expected and what was found: the message without the location. */
+    /** Returns what was expected and what was found: the message without the location. */
     public String reason() {
         return reason;
     }
 
-    /** Length of the damaged structure in bytes, 0 if unknown. */
+    /** Returns the length of the corrupt structure in bytes, or 0 if it is unknown. */
     public long length() {
         return length;
     }

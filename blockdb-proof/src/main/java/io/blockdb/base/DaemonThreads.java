@@ -4,7 +4,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Makes threads that do not keep the JVM alive.
+ * Creates named daemon threads, which do not keep the JVM alive.
  *
  * @hidden
  */
@@ -12,14 +12,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class DaemonThreads {
     private DaemonThreads() {}
 
-    /** Starts a thread. */
+    /** Starts a daemon thread that runs the task, and returns it. */
     public static Thread start(String name, Runnable task) {
         Thread thread = named(name).newThread(task);
         thread.start();
         return thread;
     }
 
-    /** All threads of this factory have the same name. */
+    /** Returns a factory for daemon threads that all have the given name. */
     public static ThreadFactory named(String name) {
         return task -> {
             Thread thread = new Thread(task, name);
@@ -28,7 +28,7 @@ public final class DaemonThreads {
         };
     }
 
-    /** The names of this factory's threads end with 1, 2 and so on. */
+    /** Returns a factory for daemon threads that are named with the prefix and a counter, starting at 1. */
     public static ThreadFactory numbered(String prefix) {
         AtomicInteger number = new AtomicInteger();
         return task -> named(prefix + number.incrementAndGet()).newThread(task);

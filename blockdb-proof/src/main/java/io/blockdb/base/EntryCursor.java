@@ -5,20 +5,21 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * Iterates over the entries of an index structure in order: by ascending key (unsigned bytes), and for equal keys by
- * descending sequence, so the newest comes first. Every pair (key, sequence) occurs at most once.
+ * A bidirectional iterator over the entries of an index structure, such as a memtable or an SSTable. Entries are
+ * ordered by ascending key (unsigned bytes), and then by descending sequence, so a key's newest entry comes first. Each
+ * (key, sequence) pair occurs at most once.
  *
- * <p>A cursor is at an entry, or at none ({@link #valid}). A new cursor is at none. After moving off either end, a
- * cursor is at none until a seek, {@link #first} or {@link #last}. The arrays of key and value belong to the structure.
- * Callers must not modify them, and must not use them after the cursor moves or is closed.
+ * <p>A cursor is either positioned at an entry or invalid ({@link #valid}). A new cursor is invalid. After moving past
+ * either end, it stays invalid until a seek, {@link #first} or {@link #last}. The key and value arrays belong to the
+ * index structure. Callers must not modify them, or use them after the cursor has moved or been closed.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  *
  * @hidden
  */
 @Internal
 public interface EntryCursor extends Closeable {
-    /** Whether the cursor is at an entry. */
+    /** Returns whether the cursor is positioned at an entry. */
     boolean valid();
 
     /** Moves to the first entry. Returns {@link #valid}. */
@@ -28,12 +29,16 @@ public interface EntryCursor extends Closeable {
     boolean last() throws IOException;
 
     /**
-     * Moves to the first entry at or after (key, sequence): the first whose key is greater, or equal with a sequence of
-     * at most {@code sequence}. {@code Long.MAX_VALUE} finds the newest entry of the key. Returns {@link #valid}.
+     * Moves to the first entry at or after (key, sequence): the first whose key is greater, or whose key is equal and
+     * whose sequence is at most {@code sequence}. Pass {@code Long.MAX_VALUE} to find the key's newest entry. Returns
+     * {@link #valid}.
      */
     boolean seek(byte[] key, long sequence) throws IOException;
 
-    /** Moves to the last entry before (key, sequence) in the order above. Returns {@link #valid}. */
+    /**
+     * Moves to the last entry that sorts strictly before (key, sequence), by ascending key and descending sequence.
+     * Returns {@link #valid}.
+     */
     boolean seekBefore(byte[] key, long sequence) throws IOException;
 
     /** Moves to the next entry; requires {@link #valid}. Returns {@link #valid}. */
@@ -43,37 +48,40 @@ public interface EntryCursor extends Closeable {
     boolean previous() throws IOException;
 
     /**
-     * The innermost cursor that is at this entry; requires {@link #valid}. Reading the entry from it saves the calls
-     * through the cursors in between. Callers must not move it.
+     * Returns the innermost wrapped cursor that is positioned at the current entry. Reading the entry from it avoids
+     * the delegating calls in between. This cursor must be {@link #valid}, and callers must not move the result.
      */
     default EntryCursor source() {
         return this;
     }
 
-    /** A copy of the key. */
+    /** Returns a copy of the current key. */
     default byte[] key() {
         return Arrays.copyOfRange(keyArray(), keyOffset(), keyOffset() + keyLength());
     }
 
-    /** The array that holds the key, at {@link #keyOffset} for {@link #keyLength} bytes. */
+    /** Returns the array that contains the current key, as {@link #keyLength} bytes at {@link #keyOffset}. */
     byte[] keyArray();
 
-    /** Where the key begins in {@link #keyArray}. */
+    /** Returns the start index of the current key in {@link #keyArray}. */
     int keyOffset();
 
-    /** Length of the key in bytes. */
+    /** Returns the length of the current key in bytes. */
     int keyLength();
 
-    /** Sequence number of the entry. */
+    /** Returns the current entry's sequence. */
     long sequence();
 
-    /** The array that holds the index value, at {@link #valueOffset} for {@link #valueLength} bytes. */
+    /**
+     * Returns the array that contains the current entry's encoded index value, as {@link #valueLength} bytes at
+     * {@link #valueOffset}.
+     */
     byte[] valueArray();
 
-    /** Where the index value begins in {@link #valueArray}. */
+    /** Returns the start index of the current index value in {@link #valueArray}. */
     int valueOffset();
 
-    /** Length of the index value in bytes. */
+    /** Returns the length of the current index value in bytes. */
     int valueLength();
 
     @Override

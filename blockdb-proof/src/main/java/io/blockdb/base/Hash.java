@@ -3,12 +3,15 @@ package io.blockdb.base;
 import java.util.Arrays;
 import java.util.HexFormat;
 
-/** A SHA-256 hash: 32 bytes, immutable, compared by value. {@link #toString} is lower-case hex. */
+/**
+ * A SHA-256 hash of 32 bytes. It is immutable and compared by value, and {@link #toString} returns it in lower-case
+ * hex.
+ */
 public final class Hash {
-    /** Length in bytes. */
+    /** The length of a hash in bytes. */
     public static final int LENGTH = 32;
 
-    /** 32 zero bytes: the previous hash of block 0. */
+    /** The all-zero value, which block 0 uses as its previous hash. */
     public static final Hash ZERO = new Hash(new byte[LENGTH]);
 
     private final byte[] bytes;
@@ -30,12 +33,16 @@ public final class Hash {
         return new Hash(Arrays.copyOfRange(bytes, offset, offset + length));
     }
 
-    /** Parses 64 hex digits. */
+    /**
+     * Parses a hash from 64 hex digits.
+     *
+     * @throws IllegalArgumentException if the string is anything else
+     */
     public static Hash parse(String hex) {
         return of(HexFormat.of().parseHex(hex));
     }
 
-    /** A copy of the 32 bytes. */
+    /** Returns a copy of the 32 bytes. */
     public byte[] toBytes() {
         return bytes.clone();
     }
@@ -45,7 +52,7 @@ public final class Hash {
         System.arraycopy(bytes, 0, target, offset, LENGTH);
     }
 
-    /** Whether the 32 bytes at {@code offset} of {@code other} are this hash. */
+    /** Returns whether the 32 bytes of {@code other} at {@code offset} equal this hash. */
     public boolean matches(byte[] other, int offset) {
         return Arrays.equals(bytes, 0, LENGTH, other, offset, offset + LENGTH);
     }

@@ -4,8 +4,8 @@ import java.lang.annotation.ElementType;
 import java.lang.annotation.Target;
 
 /**
- * Marks a type or method that is public only because other packages of BlockDB use it. A program should not need it,
- * and the Javadoc leaves it out.
+ * Marks a type or method that is public only because other BlockDB packages use it. Applications should not need it,
+ * and it is omitted from the Javadoc.
  */
 @Target({ElementType.TYPE, ElementType.METHOD})
 public @interface Internal {}

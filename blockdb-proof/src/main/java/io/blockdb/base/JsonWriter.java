@@ -12,25 +12,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the JSON of a proof to a stream, in UTF-8 and without white space. Its memory does not grow with the values. A
- * method that takes a name writes a comma and then that field.
+ * A minimal streaming writer for the JSON of proofs, in UTF-8 and without white space. Its memory use does not grow
+ * with the size of the values. Each method that takes a field name writes a leading comma, so an object's first field
+ * must be written with {@link #raw}.
  *
  * @hidden
  */
 @Internal
 public final class JsonWriter {
-    /** Bytes that are encoded at once. A multiple of three, so that only the last slice has padding. */
-    private static final int SLICE = 3 << 10;
+    /**
+     * The number of bytes that are base64-encoded at a time. It is a multiple of three, so that only the last chunk has
+     * padding.
+     */
+    private static final int BASE64_CHUNK_BYTES = 3 << 10;
 
-    /** The buffer goes to the stream once it has this size. A usual proof is smaller, and takes one write. */
-    private static final int BUFFERED = 32 << 10;
+    /**
+     * The buffer size in bytes that triggers a write to the stream. A typical proof is smaller, and needs only one
+     * write.
+     */
+    private static final int FLUSH_THRESHOLD_BYTES = 32 << 10;
 
     private final ByteWriter buffer = new ByteWriter(2 << 10);
     private final OutputStream out;
 
-    /** Writes one proof. */
+    /** A JSON document, such as a proof, that can write itself to a {@link JsonWriter}. */
     public interface Document {
-        /** Writes all of it. */
+        /** Writes the whole document. */
         void write(JsonWriter json) throws IOException;
     }
 
@@ -45,7 +52,7 @@ public final class JsonWriter {
         json.drain();
     }
 
-    /** A document in UTF-8. */
+    /** Returns a document as UTF-8 bytes. */
     public static byte[] toBytes(Document document) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         try {
@@ -56,23 +63,23 @@ public final class JsonWriter {
         return out.toByteArray();
     }
 
-    /** A document as text. */
+    /** Returns a document as a string. */
     public static String toText(Document document) {
         return new String(toBytes(document), UTF_8);
     }
 
-    /** Writes text that is JSON already. */
+    /** Writes JSON text verbatim, without escaping. */
     public JsonWriter raw(String json) {
         buffer.bytes(json.getBytes(UTF_8));
         return this;
     }
 
-    /** Writes a field with a number. */
+    /** Writes a comma, and a field with a numeric value. */
     public void number(String name, long number) {
         name(name).raw(Long.toString(number));
     }
 
-    /** Writes a field with a text. */
+    /** Writes a comma, and a field with an escaped string value. */
     public void string(String name, String text) {
         name(name).raw("\"");
         for (byte next : text.getBytes(UTF_8)) {
@@ -89,7 +96,7 @@ public final class JsonWriter {
         raw("\"");
     }
 
-    /** Writes a field with bytes in base64, or with null. */
+    /** Writes a comma, and a field whose value is the bytes as a base64 string, or JSON null if they are null. */
     public void bytes(String name, byte @Nullable [] bytes) throws IOException {
         if (bytes == null) {
             name(name).raw("null");
@@ -98,7 +105,7 @@ public final class JsonWriter {
         }
     }
 
-    /** Writes a field with an array of strings in base64. */
+    /** Writes a comma, and a field whose value is an array of base64 strings. */
     public void list(String name, List<byte[]> items) throws IOException {
         name(name).raw("[");
         for (int i = 0; i < items.size(); i++) {
@@ -107,17 +114,18 @@ public final class JsonWriter {
         raw("]");
     }
 
-    /** As {@link #list}, for hashes. */
+    /** Writes a comma, and a field whose value is an array of base64-encoded hashes. */
     public void hashes(String name, List<Hash> hashes) throws IOException {
         list(name, hashes.stream().map(Hash::toBytes).toList());
     }
 
-    /** Writes bytes as a string. */
+    /** Writes bytes as a quoted base64 string. */
     public void base64(byte[] bytes) throws IOException {
         buffer.u8('"');
-        for (int at = 0; at < bytes.length; at += SLICE) {
-            buffer.bytes(Base64.getEncoder().encode(Arrays.copyOfRange(bytes, at, Math.min(bytes.length, at + SLICE))));
-            if (buffer.size() >= BUFFERED) {
+        for (int at = 0; at < bytes.length; at += BASE64_CHUNK_BYTES) {
+            buffer.bytes(Base64.getEncoder()
+                    .encode(Arrays.copyOfRange(bytes, at, Math.min(bytes.length, at + BASE64_CHUNK_BYTES))));
+            if (buffer.size() >= FLUSH_THRESHOLD_BYTES) {
                 drain();
             }
         }

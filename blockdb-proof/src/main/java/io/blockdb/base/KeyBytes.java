@@ -6,8 +6,8 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * Compares and copies keys, eight bytes at a time. Most keys are short, and then this is faster than {@link Arrays},
- * which calls a routine of the JVM.
+ * Compares and copies keys eight bytes at a time. For short keys, which are the common case, this is faster than
+ * {@link Arrays}, whose methods call into a JVM routine.
  *
  * @hidden
  */
@@ -18,7 +18,7 @@ public final class KeyBytes {
 
     private KeyBytes() {}
 
-    /** Number of bytes at the beginning of two ranges of the same length that are equal. */
+    /** Returns the length of the common prefix of two byte ranges that both have the given length. */
     public static int shared(byte[] a, int aOffset, byte[] b, int bOffset, int length) {
         int at = 0;
         for (; at + Long.BYTES <= length; at += Long.BYTES) {
@@ -45,7 +45,8 @@ public final class KeyBytes {
     }
 
     /**
-     * Negative, zero or positive if the first key is less than, equal to or greater than the second, as unsigned bytes.
+     * Compares two keys as unsigned bytes. Returns a negative number, zero or a positive number if the first is less
+     * than, equal to or greater than the second.
      */
     public static int compare(byte[] a, int aOffset, int aLength, byte[] b, int bOffset, int bLength) {
         int shorter = Math.min(aLength, bLength);

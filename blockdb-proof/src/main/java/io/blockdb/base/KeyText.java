@@ -2,14 +2,17 @@ package io.blockdb.base;
 
 import java.util.HexFormat;
 
-/** Shows keys in messages. */
+/** Formats binary keys for messages. */
 public final class KeyText {
-    /** The longest key that a message shows, in characters. */
+    /** The maximum number of a key's characters that a message shows. */
     private static final int SHOWN_MAX = 100;
 
     private KeyText() {}
 
-    /** A key as text in quotes, or in hex if it is not plain text. A long one is shortened. */
+    /**
+     * Returns a key as quoted text if it is valid UTF-8 without control characters, and otherwise in hex with the
+     * prefix {@code 0x}. The output is truncated after 100 characters of the key.
+     */
     public static String of(byte[] key) {
         String text = Utf8.decode(key);
         if (text != null && text.chars().noneMatch(Character::isISOControl)) {

@@ -5,16 +5,19 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The id of a ledger: 16 random bytes, chosen once by the process that proposes block 0 (LEDGER.md, section Block).
- * Immutable, compared by value. {@link #toString} is lower-case hex.
+ * The id of a ledger: 16 random bytes, chosen once by the process that proposes block 0 (LEDGER.md, section Block). It
+ * is immutable and compared by value, and {@link #toString} returns it in lower-case hex.
  */
 public final class LedgerId {
-    /** Length in bytes. */
+    /** The length of a ledger id in bytes. */
     public static final int LENGTH = 16;
 
     private final byte[] bytes;
 
-    /** Kept, because every entry that a server reads names its ledger. Two threads may both make it. */
+    /**
+     * The cached hex form, which a server needs for every entry that it reads. Computed lazily; a race only computes it
+     * twice.
+     */
     private @Nullable String hex;
 
     private LedgerId(byte[] owned) {
@@ -35,9 +38,9 @@ public final class LedgerId {
     }
 
     /**
-     * Parses 32 lower-case hex digits.
+     * Parses a ledger id from 32 lower-case hex digits.
      *
-     * @throws IllegalArgumentException if it is anything else, upper-case digits included
+     * @throws IllegalArgumentException if the string is anything else, including upper-case hex
      */
     public static LedgerId parse(String hex) {
         if (hex.length() == 2 * LENGTH && hex.chars().allMatch(c -> (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'))) {
@@ -46,7 +49,7 @@ public final class LedgerId {
         throw new IllegalArgumentException("a ledger id is written as 32 lower-case hex digits, not as '" + hex + "'");
     }
 
-    /** A copy of the 16 bytes. */
+    /** Returns a copy of the 16 bytes. */
     public byte[] toBytes() {
         return bytes.clone();
     }

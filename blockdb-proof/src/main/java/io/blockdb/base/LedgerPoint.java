@@ -3,25 +3,25 @@ package io.blockdb.base;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A point between two blocks of the ledger, with everything that is needed to continue reading or appending there.
+ * A point between two blocks of the ledger, with all the state that is needed to continue reading or appending there.
  *
- * @param blocks number of blocks before the point, which is the height of the next one
- * @param entries number of entries before the point, which is the first sequence of the next block
- * @param lastHash hash of the previous block, zeros if there is none
- * @param timestamp timestamp of the previous block in microseconds, 0 if there is none
- * @param position consensus position of the previous block, or {@link Position#NONE}
- * @param place where the next frame begins
+ * @param blocks the number of blocks before the point, which is the height of the next block
+ * @param entries the number of entries before the point, which is the first sequence of the next block
+ * @param lastHash the hash of the previous block; all zeros if there is none
+ * @param timestamp the timestamp of the previous block, in microseconds since the Unix epoch; 0 if there is none
+ * @param position the consensus log position of the previous block, or {@link Position#NONE}
+ * @param place the segment and offset at which the next block's frame begins
  * @hidden
  */
 @Internal
 public record LedgerPoint(
         long blocks, long entries, Hash lastHash, long timestamp, Position position, BlockPlace place) {
-    /** Bytes that {@link #encode} writes. */
+    /** The number of bytes that {@link #encode} writes. */
     public static final int ENCODED_LENGTH = 8 + 8 + Hash.LENGTH + 8 + Position.LENGTH + 8 + 8;
 
     /**
-     * Written by hand. The method that the compiler generates for a record is linked at its first call, which takes a
-     * tenth of the run time of a command, and every open compares points.
+     * Compares all components. This replaces the record's generated {@code equals}, whose linking on first use costs a
+     * tenth of a CLI command's run time. Every open compares ledger points.
      */
     @Override
     public boolean equals(@Nullable Object other) {
@@ -39,14 +39,14 @@ public record LedgerPoint(
         return lastHash.hashCode() * 31 + place.hashCode();
     }
 
-    /** Whether there is no block before this point. */
+    /** Returns whether this is the start of the ledger, before block 0. */
     public boolean isGenesis() {
         return blocks == 0;
     }
 
     /**
-     * Returns the same point of the chain at another location. The end of a segment and the start of the next one are
-     * the same point.
+     * Returns the same logical point with another file location. For example, the end of one segment and the start of
+     * the next are the same point.
      */
     public LedgerPoint movedTo(BlockPlace newPlace) {
         return new LedgerPoint(blocks, entries, lastHash, timestamp, position, newPlace);
@@ -61,7 +61,7 @@ public record LedgerPoint(
         out.i64(place.segment()).i64(place.offset());
     }
 
-    /** Reads what {@link #encode} wrote. */
+    /** Reads a point that {@link #encode} has written. */
     public static LedgerPoint decode(ByteReader in) throws CorruptionException {
         return new LedgerPoint(
                 in.i64(),

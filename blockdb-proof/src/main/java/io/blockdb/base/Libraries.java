@@ -1,7 +1,8 @@
 package io.blockdb.base;
 
 /**
- * Says at the start what a program lacks, which would otherwise fail in the middle of some later call.
+ * Fails fast, with a clear message, if a required library is missing. Otherwise the application would fail in the
+ * middle of some later call.
  *
  * @hidden
  */
@@ -9,7 +10,11 @@ package io.blockdb.base;
 public final class Libraries {
     private Libraries() {}
 
-    /** @throws NoClassDefFoundError if Jackson is missing or too old */
+    /**
+     * Checks that jackson-core 2.15 or newer is available.
+     *
+     * @throws NoClassDefFoundError if it is missing or too old
+     */
     public static void requireJackson() {
         require(
                 "com.fasterxml.jackson.core.StreamReadConstraints",
@@ -17,7 +22,12 @@ public final class Libraries {
                 "com.fasterxml.jackson.core");
     }
 
-    /** @throws NoClassDefFoundError if a class of a library cannot be found */
+    /**
+     * Checks that the class named {@code type} can be loaded. {@code library} and {@code module} name its dependency in
+     * the error message.
+     *
+     * @throws NoClassDefFoundError if the class cannot be found
+     */
     public static void require(String type, String library, String module) {
         try {
             Class<?> unused = Class.forName(type, false, Libraries.class.getClassLoader());

@@ -5,18 +5,18 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Merges several cursors into one, in the order of {@link EntryCursor}. No two of them may contain the same (key,
- * sequence). This cursor owns them and closes them.
+ * A k-way merge of several cursors, in the order that {@link EntryCursor} defines. No two children may contain the same
+ * (key, sequence) pair. This cursor owns its children, and closes them.
  *
- * <p>The children that are at an entry form a heap with the current one on top. When moving forward, every other child
- * is at its first entry after the current one, or at none. When moving backward, it is at its last entry before the
- * current one. Entries that are added to a child in the meantime may be skipped. A step moves one child, and takes one
- * or two comparisons while the same child stays on top, otherwise up to twice the height of the heap. A change of
- * direction takes a seek in each child.
+ * <p>The valid children form a binary heap, with the current one on top. When moving forwards, every other child is at
+ * its first entry after the current one, or invalid. When moving backwards, it is at its last entry before the current
+ * one. Entries that are added to a child in the meantime may be skipped. A step moves one child. It costs one or two
+ * comparisons while that child stays on top, and otherwise up to twice the height of the heap. A change of direction
+ * costs a seek in each other child.
  *
- * <p>After an {@link IOException} the cursor is at no entry. The caller may try to seek again.
+ * <p>After an {@link IOException}, the cursor is invalid, and the caller may seek again.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  *
  * @hidden
  */
@@ -25,13 +25,13 @@ public final class MergingCursor implements EntryCursor {
     private final EntryCursor[] children;
     private final EntryCursor[] heap;
 
-    /** Number of children that are at an entry. 0 means that this cursor is at none. */
+    /** The number of valid children, which are those in the heap. 0 means that this cursor is invalid. */
     private int size;
 
-    /** The order of the heap: true if the smallest entry is on top, false if the greatest is. */
+    /** The current direction: true for a min-heap (forwards), false for a max-heap (backwards). */
     private boolean forward = true;
 
-    /** Merges these cursors. The list may be empty. */
+    /** Creates a merge of the given cursors. The list may be empty. */
     public MergingCursor(List<? extends EntryCursor> children) {
         this.children = children.toArray(new EntryCursor[0]);
         this.heap = new EntryCursor[this.children.length];
@@ -48,7 +48,7 @@ public final class MergingCursor implements EntryCursor {
         for (EntryCursor child : children) {
             child.first();
         }
-        return order(true);
+        return buildHeap(true);
     }
 
     @Override
@@ -57,7 +57,7 @@ public final class MergingCursor implements EntryCursor {
         for (EntryCursor child : children) {
             child.last();
         }
-        return order(false);
+        return buildHeap(false);
     }
 
     @Override
@@ -66,7 +66,7 @@ public final class MergingCursor implements EntryCursor {
         for (EntryCursor child : children) {
             child.seek(key, sequence);
         }
-        return order(true);
+        return buildHeap(true);
     }
 
     @Override
@@ -75,16 +75,16 @@ public final class MergingCursor implements EntryCursor {
         for (EntryCursor child : children) {
             child.seekBefore(key, sequence);
         }
-        return order(false);
+        return buildHeap(false);
     }
 
     @Override
     public boolean next() throws IOException {
         EntryCursor current = current();
         if (!forward) {
-            turn(current);
+            reverseDirection(current);
         }
-        // The cursor is at none while a child moves, so that it stays there if the move fails.
+        // Mark this cursor invalid while the child moves, so that it stays invalid if the move throws.
         int count = size;
         size = 0;
         return replaceTop(count, current.next());
@@ -94,14 +94,17 @@ public final class MergingCursor implements EntryCursor {
     public boolean previous() throws IOException {
         EntryCursor current = current();
         if (forward) {
-            turn(current);
+            reverseDirection(current);
         }
         int count = size;
         size = 0;
         return replaceTop(count, current.previous());
     }
 
-    /** Restores the heap after the child on top has moved to another entry or off its end. */
+    /**
+     * Restores the heap after the top child has moved, and removes that child if it is exhausted. Returns whether this
+     * cursor is still valid.
+     */
     private boolean replaceTop(int count, boolean atEntry) {
         size = atEntry ? count : count - 1;
         if (!atEntry) {
@@ -114,10 +117,10 @@ public final class MergingCursor implements EntryCursor {
     }
 
     /**
-     * Changes direction: moves all children except the current one to the other side of its entry. This takes a seek,
-     * because entries may have been added to a child since it last moved.
+     * Reverses the direction, by moving every child except the current one to the other side of the current entry. This
+     * seeks instead of stepping, because entries may have been added to a child since it last moved.
      */
-    private void turn(EntryCursor current) throws IOException {
+    private void reverseDirection(EntryCursor current) throws IOException {
         boolean toForward = !forward;
         byte[] key =
                 Arrays.copyOfRange(current.keyArray(), current.keyOffset(), current.keyOffset() + current.keyLength());
@@ -132,11 +135,11 @@ public final class MergingCursor implements EntryCursor {
                 child.seekBefore(key, current.sequence());
             }
         }
-        order(toForward);
+        buildHeap(toForward);
     }
 
-    /** Builds the heap from the children that are at an entry. */
-    private boolean order(boolean toForward) {
+    /** Builds the heap of valid children for the given direction, and returns whether there are any. */
+    private boolean buildHeap(boolean toForward) {
         forward = toForward;
         int count = 0;
         for (EntryCursor child : children) {
@@ -171,7 +174,7 @@ public final class MergingCursor implements EntryCursor {
         heap[at] = moved;
     }
 
-    /** Whether one child comes before another in the current direction. */
+    /** Returns whether one child's entry comes before another's in the current direction. */
     private boolean isBefore(EntryCursor one, EntryCursor other) {
         EntryCursor a = one.source();
         EntryCursor b = other.source();

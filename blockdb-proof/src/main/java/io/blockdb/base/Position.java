@@ -4,17 +4,17 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * The position of a proposal in the consensus log that orders proposals: 32 opaque bytes, which the ledger stores in
- * the frame of the block and does not hash. All zeros mean no position, as in an embedded database. Immutable.
+ * The position of a proposal in the consensus (Raft) log, as 32 opaque bytes. The ledger stores it in the block's
+ * frame, but does not hash it. All zeros mean that there is no position, as in an embedded database. Immutable.
  *
  * @hidden
  */
 @Internal
 public final class Position {
-    /** Length in bytes. */
+    /** The length of a position in bytes. */
     public static final int LENGTH = 32;
 
-    /** No position: 32 zero bytes. */
+    /** The absence of a position: 32 zero bytes. */
     public static final Position NONE = new Position(new byte[LENGTH]);
 
     private final byte[] bytes;
@@ -36,7 +36,7 @@ public final class Position {
         return new Position(Arrays.copyOfRange(array, offset, offset + LENGTH));
     }
 
-    /** A copy of the 32 bytes. */
+    /** Returns a copy of the 32 bytes. */
     public byte[] toBytes() {
         return bytes.clone();
     }

@@ -3,22 +3,26 @@ package io.blockdb.base;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Counts the readers of a resource that is closed when nobody uses it any more. Every reader would write to a single
- * shared counter, and its cache line would move between the processors with each read. So each thread counts in one of
- * several stripes, and only a thread that wants to close the resource adds them up.
+ * A striped reference count for a resource that is closed once its last reader leaves. A single shared counter would
+ * bounce its cache line between processors on every read. Each thread therefore counts in one of several stripes, and
+ * only a thread that wants to close the resource sums them.
  *
- * <p>After {@link #shut} no reader can enter. The thread that shuts, and every reader that leaves later or cannot
- * enter, must call {@link #isOver}. At least one of them gets true; several may. No reader is missed, because a reader
- * writes to its stripe before it reads the flag, and the closing thread writes the flag before it reads the stripes.
+ * <p>After {@link #shut}, no reader can enter. The thread that calls it must then call {@link #isOver}, and so must
+ * every reader that leaves later or fails to enter. At least one of them gets true, and several may. No reader is
+ * missed, because a reader writes its stripe before reading the flag, and the closing thread writes the flag before
+ * reading the stripes.
  *
- * <p>Threading: any thread; a reader may leave on another thread than it entered on.
+ * <p>Threading: thread-safe. A reader may leave on a different thread from the one it entered on.
  *
  * @hidden
  */
 @Internal
 public final class ReaderCount {
     private static final int STRIPES = 16;
-    /** Distance between stripes in longs: 128 bytes, because a processor may fetch two cache lines at once. */
+    /**
+     * The distance between stripes, in longs. It equals 128 bytes to avoid false sharing, because a processor may fetch
+     * two cache lines at once.
+     */
     private static final int STRIDE = 16;
 
     private final AtomicLongArray stripes = new AtomicLongArray(STRIPES * STRIDE);
@@ -27,7 +31,7 @@ public final class ReaderCount {
     /** Creates a counter without readers. */
     public ReaderCount() {}
 
-    /** Adds a reader. Returns false, and adds nobody, if this is shut. */
+    /** Registers a reader. Returns false, without registering it, if {@link #shut} has been called. */
     public boolean enter() {
         int stripe = stripe();
         stripes.getAndIncrement(stripe);
@@ -38,12 +42,12 @@ public final class ReaderCount {
         return false;
     }
 
-    /** Removes a reader. */
+    /** Unregisters a reader that has entered successfully. */
     public void leave() {
         stripes.getAndDecrement(stripe());
     }
 
-    /** Stops readers from entering. */
+    /** Prevents new readers from entering. Existing readers are not affected. */
     public void shut() {
         shut = true;
     }
@@ -53,12 +57,12 @@ public final class ReaderCount {
         shut = false;
     }
 
-    /** Whether this is shut and has no readers. */
+    /** Returns whether the count is shut and all readers have left, so that the resource can be closed. */
     public boolean isOver() {
         return shut && readers() == 0;
     }
 
-    /** Number of readers. Exact only while nobody enters or leaves. */
+    /** Returns the number of readers. The result is exact only while no reader enters or leaves. */
     public long readers() {
         long sum = 0;
         for (int i = 0; i < STRIPES; i++) {

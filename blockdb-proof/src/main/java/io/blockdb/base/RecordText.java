@@ -4,13 +4,19 @@ import java.lang.reflect.RecordComponent;
 import java.util.Set;
 import java.util.StringJoiner;
 
-/** Prints a result as Java prints a record, but with bytes as {@link KeyText} shows them, and times in UTC. */
+/**
+ * Formats result records for {@code toString}. The format is Java's default for records, except that byte arrays are
+ * shown by {@link KeyText}, and timestamps in UTC.
+ */
 public final class RecordText {
     private static final Set<String> TIMES = Set.of("timestamp", "expiresAt");
 
     private RecordText() {}
 
-    /** The text of a public record. It leaves out what is null, and an expiry or an erasure that does not exist. */
+    /**
+     * Formats a public record. Null components are omitted, and so are an {@code expiresAt} of 0 and an
+     * {@code erasureSequence} of -1.
+     */
     public static String of(Record result) {
         StringJoiner text = new StringJoiner(", ", result.getClass().getSimpleName() + "[", "]");
         for (RecordComponent component : result.getClass().getRecordComponents()) {

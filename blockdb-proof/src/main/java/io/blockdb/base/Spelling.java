@@ -4,7 +4,7 @@ import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the known word that was probably meant.
+ * Suggests corrections for misspelt words, by edit distance.
  *
  * @hidden
  */
@@ -12,7 +12,11 @@ import org.jspecify.annotations.Nullable;
 public final class Spelling {
     private Spelling() {}
 
-    /** The most similar known word, or null if it takes too many edits for the length of the word. */
+    /**
+     * Returns the known word that is closest to {@code word}, ignoring any suffix from {@code =} on. Returns null if
+     * every candidate needs more than about one edit per three characters. Candidates of one or two characters are
+     * never suggested.
+     */
     public static @Nullable String nearest(String word, Collection<String> known) {
         String given = word.contains("=") ? word.substring(0, word.indexOf('=')) : word;
         String best = null;
@@ -27,7 +31,10 @@ public final class Spelling {
         return best;
     }
 
-    /** How many insertions, deletions, replacements and swaps of neighbours turn one word into the other. */
+    /**
+     * Returns the edit distance between two words: the number of insertions, deletions, substitutions and adjacent
+     * transpositions that turn one into the other (optimal string alignment).
+     */
     public static int edits(String from, String to) {
         int[][] cost = new int[from.length() + 1][to.length() + 1];
         for (int i = 0; i <= from.length(); i++) {

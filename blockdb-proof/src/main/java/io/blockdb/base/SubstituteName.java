@@ -8,8 +8,8 @@ import java.util.HexFormat;
 import java.util.regex.Pattern;
 
 /**
- * Turns any login name into an end user, as LEDGER.md defines it. Authors are never rewritten, so this mapping must
- * never change. The clients for JavaScript and Python have it too.
+ * Escapes an arbitrary login name to a valid end user, as specified in LEDGER.md. Stored authors are never rewritten,
+ * so this mapping must never change. The JavaScript and Python clients implement it too.
  */
 final class SubstituteName {
 
@@ -17,11 +17,17 @@ final class SubstituteName {
 
     private static final String SPACE = "[ \\u1680\\u2000-\\u2006\\u2008-\\u200a\\u2028\\u2029\\u205f\\u3000]";
 
-    /** What no end user may have, what looks like an escape, and the space of the reserved end user. */
+    /**
+     * Matches what must be percent-encoded: characters that are invalid in an end user, a percent sign that looks like
+     * an escape, and the space in the reserved name "several users".
+     */
     private static final Pattern ESCAPED = Pattern.compile(
             "[/#\\p{Cc}\\ufffd]|\\A" + SPACE + "|" + SPACE + "\\z|%(?=[0-9A-F]{2})|(?<=\\Aseveral) (?=users\\z)");
 
-    /** No character has this byte in UTF-8, so a shortened name equals no whole one. */
+    /**
+     * The marker between a truncated name and its hash. The byte 0xFF never occurs in UTF-8, so a truncated name cannot
+     * equal a complete one.
+     */
     private static final String SHORTENED = "%FF";
 
     private static final int HASH_DIGITS = 40;
@@ -39,7 +45,10 @@ final class SubstituteName {
         return bytes.length <= BYTES_MAX ? escaped.toString() : shortened(bytes);
     }
 
-    /** UTF-8 would turn each lone surrogate into the same question mark. */
+    /**
+     * Appends a code point, and escapes it if it is a lone surrogate. UTF-8 encoding would otherwise turn all lone
+     * surrogates into the same question mark.
+     */
     private static void append(StringBuilder text, int codePoint) {
         if (Character.getType(codePoint) == Character.SURROGATE) {
             text.append("%FE").append(ESCAPES.toHexDigits((char) codePoint));

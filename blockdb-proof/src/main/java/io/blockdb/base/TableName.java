@@ -6,29 +6,34 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The name of a table: 1 to 255 bytes of UTF-8 without control characters (LEDGER.md, section Entry). Names that begin
- * with {@code _} belong to system tables. Ordered and compared by bytes, unsigned. Immutable.
+ * with {@code _} are reserved for system tables. Instances are immutable, and ordered by their unsigned UTF-8 bytes.
  *
- * <p>An index key consists of the name, a zero byte, which no name can contain, and the user's key. So the byte order
- * of index keys is the order by table and then key.
+ * <p>The engine stores all tables in one index. An <i>index key</i> consists of the table's name, a zero byte, which no
+ * name can contain, and the user's key. Index keys therefore sort by table, and then by key.
  */
 public final class TableName implements Comparable<TableName> {
-    /** The longest name, in bytes of UTF-8. */
+    /** The maximum length of a table name, in bytes of UTF-8. */
     public static final int MAX_LENGTH = 255;
 
-    /** Requests and proposals name the same table again and again. A race is harmless, because a name never changes. */
-    private static @Nullable TableName last;
+    /**
+     * A one-element cache for {@link #of}, because requests and proposals name the same table repeatedly. A race is
+     * harmless, because instances are immutable.
+     */
+    private static @Nullable TableName lastParsed;
 
-    /** The table that is used if a client names none. */
+    /** The write-once table {@code default}, which is used if a caller names no table. */
     public static final TableName DEFAULT = of("default");
 
-    /** The table of password hashes and token digests. */
+    /** The name of the system table that stores password hashes and token digests. */
     private static final String CREDENTIALS = "_credentials";
 
-    /** The table of what transactions have prepared, and may never commit. */
+    /**
+     * The name of the system table that stores the prepared writes of cross-shard transactions, which may never commit.
+     */
     private static final String PARTS = "_parts";
 
     private final String name;
-    /** UTF-8 of the name and a zero byte: the prefix of the table's index keys. */
+    /** The name in UTF-8, followed by a zero byte: the prefix of all of this table's index keys. */
     private final byte[] indexPrefix;
 
     private TableName(String name, byte[] utf8) {
@@ -37,23 +42,23 @@ public final class TableName implements Comparable<TableName> {
     }
 
     /**
-     * Creates a table name.
+     * Returns the table name for a string. This does not create a table.
      *
-     * @throws IllegalArgumentException if the name is empty, longer than 255 bytes, has control characters or lone
-     *     surrogates
+     * @throws IllegalArgumentException if the name is empty, exceeds 255 bytes of UTF-8, or contains control characters
+     *     or lone surrogates
      */
     public static TableName of(String name) {
-        TableName known = last;
+        TableName known = lastParsed;
         if (known == null || !known.name.equals(name)) {
             known = checked(name);
-            last = known;
+            lastParsed = known;
         }
         return known;
     }
 
     private static TableName checked(String name) {
         byte[] utf8 = name.getBytes(StandardCharsets.UTF_8);
-        // The encoder writes a question mark for a lone surrogate.
+        // Detect lone surrogates by a round trip: the encoder replaces them with a question mark.
         if (!new String(utf8, StandardCharsets.UTF_8).equals(name)) {
             throw new IllegalArgumentException("table name is not valid Unicode: it has a lone surrogate");
         }
@@ -71,9 +76,9 @@ public final class TableName implements Comparable<TableName> {
     }
 
     /**
-     * Extracts the table from an index key.
+     * Returns the table of the index key in {@code indexKey[offset, offset + length)}.
      *
-     * @throws IllegalArgumentException if it contains no zero byte
+     * @throws IllegalArgumentException if the index key contains no zero byte
      */
     public static TableName ofIndexKey(byte[] indexKey, int offset, int length) {
         int end = offset;
@@ -86,51 +91,55 @@ public final class TableName implements Comparable<TableName> {
         return of(new String(indexKey, offset, end - offset, StandardCharsets.UTF_8));
     }
 
-    /** Whether this is a system table, to which clients cannot write. */
+    /**
+     * Returns whether this names a system table, which clients cannot write to. Such names begin with an underscore.
+     */
     public boolean isSystem() {
         return indexPrefix[0] == '_';
     }
 
     /**
-     * Whether the values of this table are shown to nobody. They are only copied to backups and to members of the
-     * cluster.
+     * Returns whether this table's values are withheld from all readers, which is the case for {@code _credentials} and
+     * {@code _parts}. Those values are copied only to backups and cluster members.
      */
     public boolean isWithheld() {
         return isSystem() && (name.equals(CREDENTIALS) || name.equals(PARTS));
     }
 
-    /** Length of the name in bytes of UTF-8. */
+    /** Returns the length of the name, in bytes of UTF-8. */
     public int utf8Length() {
         return indexPrefix.length - 1;
     }
 
-    /** Copies the name's UTF-8 to {@code target} at {@code offset}. */
+    /** Copies the name's UTF-8 bytes to {@code target} at {@code offset}. */
     public void copyUtf8To(byte[] target, int offset) {
         System.arraycopy(indexPrefix, 0, target, offset, indexPrefix.length - 1);
     }
 
-    /** Whether {@code array[offset, offset + length)} is the name's UTF-8. */
+    /** Returns whether {@code array[offset, offset + length)} equals the name's UTF-8 bytes. */
     public boolean isUtf8(byte[] array, int offset, int length) {
         return length == utf8Length() && Arrays.equals(indexPrefix, 0, length, array, offset, offset + length);
     }
 
-    /** Length of {@link #indexKey}'s prefix: the name and its zero byte. */
+    /** Returns the length in bytes of the prefix of this table's index keys: the name and the zero byte. */
     public int indexPrefixLength() {
         return indexPrefix.length;
     }
 
-    /** Whether {@code indexKey[offset, offset + length)} is an index key of this table. */
+    /** Returns whether {@code indexKey[offset, offset + length)} is an index key of this table. */
     public boolean isPrefixOf(byte[] indexKey, int offset, int length) {
         return length >= indexPrefix.length
                 && Arrays.equals(indexPrefix, 0, indexPrefix.length, indexKey, offset, offset + indexPrefix.length);
     }
 
-    /** Creates an index key: the name, a zero byte, the key. */
+    /** Returns the index key for a key of this table: the name, a zero byte, and the key. */
     public byte[] indexKey(byte[] key) {
         return indexKey(key, 0, key.length);
     }
 
-    /** Creates an index key: the name, a zero byte, {@code key[offset, offset + length)}. */
+    /**
+     * Returns the index key for the key in {@code key[offset, offset + length)}: the name, a zero byte, and the key.
+     */
     public byte[] indexKey(byte[] key, int offset, int length) {
         byte[] indexKey = Arrays.copyOf(indexPrefix, indexPrefix.length + length);
         System.arraycopy(key, offset, indexKey, indexPrefix.length, length);
@@ -138,13 +147,13 @@ public final class TableName implements Comparable<TableName> {
     }
 
     /**
-     * Returns a new byte string that is greater than every index key of this table, and less than those of the
-     * following tables.
+     * Returns an exclusive upper bound for this table's index keys, in a new array. It sorts after all of them, and
+     * before those of any later table.
      */
     public byte[] indexKeyBehindAll() {
-        byte[] behind = indexPrefix.clone();
-        behind[behind.length - 1] = 1;
-        return behind;
+        byte[] upperBound = indexPrefix.clone();
+        upperBound[upperBound.length - 1] = 1;
+        return upperBound;
     }
 
     @Override

@@ -9,16 +9,20 @@ import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
-/** Times as text (RFC 3339) and as microseconds since the Unix epoch. */
+/**
+ * Converts between BlockDB's timestamps, which are microseconds since the Unix epoch, and RFC 3339 strings or
+ * {@link Instant}s.
+ */
 public final class TimeText {
     private static final long MICROS = 1_000_000;
 
     private TimeText() {}
 
     /**
-     * The microseconds of a time such as {@code 2026-06-30T23:59:59Z} or {@code 2026-06-30T23:59:59.5+01:00}.
+     * Parses a timestamp such as {@code 2026-06-30T23:59:59Z} or {@code 2026-06-30T23:59:59.5+01:00} to microseconds
+     * since the Unix epoch.
      *
-     * @throws IllegalArgumentException if the text is not a date and a time with its zone
+     * @throws IllegalArgumentException if the string is not a date and time with a UTC offset
      */
     public static long parse(String text) {
         try {
@@ -30,7 +34,7 @@ public final class TimeText {
         }
     }
 
-    /** A time in UTC, such as {@code 2026-06-30T23:59:59Z}. */
+    /** Formats microseconds since the Unix epoch in UTC, such as {@code 2026-06-30T23:59:59Z}. */
     public static String of(long micros) {
         int nanos = (int) Math.floorMod(micros, MICROS) * 1000;
         return DateTimeFormatter.ISO_INSTANT.format(
@@ -38,12 +42,15 @@ public final class TimeText {
                         .atOffset(ZoneOffset.UTC));
     }
 
-    /** The time of so many microseconds since the Unix epoch. */
+    /** Converts microseconds since the Unix epoch to an {@link Instant}. */
     public static Instant instant(long micros) {
         return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
     }
 
-    /** As {@link #instant}, for a time of expiry. It is empty for 0, which means never. */
+    /**
+     * Converts an expiry time in microseconds since the Unix epoch to an {@link Instant}. Returns empty for 0, which
+     * means no expiry.
+     */
     public static Optional<Instant> expiry(long micros) {
         return micros == 0 ? Optional.empty() : Optional.of(instant(micros));
     }

@@ -3,24 +3,28 @@ package io.blockdb.base;
 import java.io.IOException;
 
 /**
- * This version cannot read the format of a file. The file is not damaged, but too new, too old, or from another
+ * Thrown if this release cannot read a file's format. The file is not corrupt, but too new, too old, or from another
  * program.
  */
 public final class UnsupportedFormatException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    /** @param reason names the file, the version found and the range of versions that can be read */
+    /**
+     * Creates the exception.
+     *
+     * @param reason a message that names the file, its format version, and the range of supported versions
+     */
     public UnsupportedFormatException(String reason) {
         super(reason);
     }
 
     /**
-     * Creates the exception for a version that cannot be read.
+     * Creates the exception for a file whose format version is outside the supported range.
      *
      * @param file the file's name
-     * @param found the version in the file
-     * @param oldest the oldest version that can be read
-     * @param newest the newest version that can be read
+     * @param found the format version in the file
+     * @param oldest the oldest supported version
+     * @param newest the newest supported version
      */
     public static UnsupportedFormatException version(String file, int found, int oldest, int newest) {
         String why = found > newest ? "is too new: use a newer BlockDB" : "is too old";

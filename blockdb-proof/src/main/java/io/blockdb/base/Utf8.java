@@ -7,7 +7,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks, decodes and encodes UTF-8 (RFC 3629) strictly: nothing is replaced by U+FFFD or a question mark.
+ * Validates, decodes and encodes UTF-8 (RFC 3629) strictly. Unlike in the JDK's string methods, invalid input is never
+ * replaced by U+FFFD or a question mark.
  *
  * @hidden
  */
@@ -25,11 +26,11 @@ public final class Utf8 {
     /** Decodes {@code bytes[offset, offset + length)}. Returns null if they are not valid UTF-8. */
     public static @Nullable String decode(byte[] bytes, int offset, int length) {
         String text = new String(bytes, offset, length, StandardCharsets.UTF_8);
-        // The JDK is faster, and has replaced whatever is invalid.
+        // The JDK's decoder is faster, and replaces invalid input with U+FFFD. Validate only if that character occurs.
         return text.indexOf(REPLACEMENT) < 0 || isValid(bytes, offset, offset + length) ? text : null;
     }
 
-    /** Encodes a text as UTF-8. Returns null if it has a lone surrogate. */
+    /** Encodes a string as UTF-8. Returns null if it contains a lone surrogate. */
     public static byte @Nullable [] encode(String text) {
         if (!hasSurrogates(text)) {
             return text.getBytes(StandardCharsets.UTF_8);
@@ -53,12 +54,15 @@ public final class Utf8 {
         return false;
     }
 
-    /** Whether {@code bytes[from, to)} are valid UTF-8. */
+    /** Returns whether {@code bytes[from, to)} is valid UTF-8. */
     public static boolean isValid(byte[] bytes, int from, int to) {
         return invalidAt(bytes, from, to) < 0;
     }
 
-    /** The index of the first byte in {@code bytes[from, to)} that is not valid UTF-8, or -1 if all are valid. */
+    /**
+     * Returns the index at which the first invalid UTF-8 sequence in {@code bytes[from, to)} begins, or -1 if the range
+     * is valid.
+     */
     public static int invalidAt(byte[] bytes, int from, int to) {
         int i = from;
         while (i < to) {
@@ -76,7 +80,10 @@ public final class Utf8 {
         return -1;
     }
 
-    /** The length of the multi-byte character that begins here, or 0 if there is none. */
+    /**
+     * Returns the length of the multi-byte UTF-8 sequence at index {@code at}, or 0 if it is invalid or extends beyond
+     * {@code to}.
+     */
     private static int lengthAt(byte[] bytes, int at, int to) {
         int first = bytes[at] & 0xff;
         int length = first < 0xc2 ? 0 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : first < 0xf5 ? 4 : 0;
@@ -99,8 +106,8 @@ public final class Utf8 {
     }
 
     /**
-     * The number of characters (code points) in {@code bytes[from, to)}, which are valid UTF-8: all bytes count except
-     * those that continue a character.
+     * Returns the number of code points in {@code bytes[from, to)}, which must be valid UTF-8. It counts all bytes
+     * except continuation bytes.
      */
     public static int characters(byte[] bytes, int from, int to) {
         int count = 0;

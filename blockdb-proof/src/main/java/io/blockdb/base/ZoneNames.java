@@ -1,8 +1,9 @@
 package io.blockdb.base;
 
 /**
- * The names of time zones that mean one offset. CST, CDT, PST, IST and BST mean several. The list does not come from
- * the JDK, because indexes and the JavaScript client depend on it.
+ * Maps unambiguous time zone abbreviations to UTC offsets. CST, CDT, PST, IST and BST are omitted, because each has
+ * several meanings. The list is fixed rather than taken from the JDK, because secondary indexes and the JavaScript
+ * client depend on it.
  *
  * @hidden
  */
@@ -10,7 +11,10 @@ package io.blockdb.base;
 public final class ZoneNames {
     private ZoneNames() {}
 
-    /** The offset of a name, such as {@code +01:00} for {@code CET}. Any other text is returned as it is. */
+    /**
+     * Returns the UTC offset of a time zone abbreviation, such as {@code +01:00} for {@code CET}. Any other string is
+     * returned unchanged.
+     */
     public static String toOffset(String zone) {
         return switch (zone) {
             case "UTC", "GMT", "WET" -> "Z";

@@ -6,17 +6,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One page of ledger entries, each with its author and its change.
+ * One page of the activity log: ledger entries, each with its author and the change that it made.
  *
- * <p>The work for a page is limited, so it may be short or empty and still have a next one. Nothing proves that the
- * list is complete.
+ * <p>The work per page is bounded, so a page may be short or empty although more entries follow. Continue until
+ * {@code cursor} is null. The list has no completeness proof.
  *
- * @param entries the newest first
- * @param cursor where the same query continues, also after a restart; null if this is the last page
- * @param gaps the fields of the conditions that could not be read in some values, so that entries may be missing
- * @param searched says what was searched and how an author was understood. Show it with an empty list. A server of
- *     0.3.0 leaves it empty
- * @param warnings say what could not be searched. Each page may have others
+ * @param entries the matching entries, newest first
+ * @param cursor the pagination token for the next page of the same query, which stays valid after a restart; null if
+ *     this is the last page
+ * @param gaps the fields in the query's conditions that were missing or unreadable in some values, so that matching
+ *     entries may have been skipped
+ * @param searched a description of what was searched and how the author filter was interpreted, for display with an
+ *     empty result. A server of release 0.3.0 leaves it empty
+ * @param warnings messages about what could not be searched. Each page has its own
  */
 public record Activity(
         List<ActivityEntry> entries,
@@ -24,7 +26,9 @@ public record Activity(
         List<Hits.Gap> gaps,
         String searched,
         List<String> warnings) {
-    /** A line for each entry and each warning. */
+    /**
+     * Returns one line for each entry and each warning. An empty page shows {@link #searched} in place of the entries.
+     */
     @Override
     public String toString() {
         Stream<String> lines = entries.isEmpty()

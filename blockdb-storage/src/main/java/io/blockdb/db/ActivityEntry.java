@@ -6,15 +6,18 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One write, delete or erasure of a record, or one change of rights and rules.
+ * One item of the activity log: a write, delete or erasure of a record, or an administrative change, such as a new
+ * permission or constraint.
  *
- * @param ledger the id of its ledger in hex
- * @param sequence that of the entry. For an erasure, the event of the change has that of the erased value
- * @param table that of the record; a system table for a change of rights and rules
- * @param change the values before and after. It has one event
- * @param authorName the name of the principal that wrote; null if there is none, or if the caller may not see it
- * @param reason that of an erasure, if the caller may see it; otherwise null
- * @param description a change of rights and rules as a sentence; null for a record
+ * @param ledger the id of the ledger that contains the entry, in hex
+ * @param sequence the entry's sequence. For an erasure this is the entry in {@code _erasures}, and the event in
+ *     {@code change} has the sequence of the erased value
+ * @param table the record's table; a system table for an administrative change
+ * @param change the values before and after the entry, with exactly one event
+ * @param authorName the name of the principal that wrote the entry; null if no principal did, or if the caller may not
+ *     see the name
+ * @param reason the reason given for an erasure; null for other entries, or if the caller may not see it
+ * @param description a sentence that describes an administrative change; null for a change to a record
  */
 public record ActivityEntry(
         String ledger,
@@ -24,27 +27,27 @@ public record ActivityEntry(
         @Nullable String authorName,
         @Nullable String reason,
         @Nullable String description) {
-    /** When it was written. */
+    /** Returns the time at which the entry was written. */
     public Instant time() {
         return change.events().get(0).time();
     }
 
-    /** Who wrote it, for whom, and under which reference. */
+    /** Returns the entry's author: the principal, the end user and the reference. */
     public Author author() {
         return Author.parse(change.events().get(0).author());
     }
 
-    /** What it has done. */
+    /** Returns whether the entry added, changed, deleted or erased a value. */
     public RecordChange.Kind kind() {
         return change.kind();
     }
 
-    /** The key of the record. The array is not copied. */
+    /** Returns the record's key. The array is not copied. */
     public byte[] key() {
         return change.key();
     }
 
-    /** When, what and who, for people. */
+    /** Returns the time, the change and the author in human-readable form. */
     @Override
     public String toString() {
         String who = author().describe(authorName);

@@ -12,21 +12,23 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which entries a list of activity has, such as {@code ActivityQuery.all().by("ann").reference("T-874")}. An entry must
- * pass all filters. An empty text is no filter.
+ * A query for the activity log, such as {@code ActivityQuery.all().by("ann").reference("T-874")}. Run it with
+ * {@link Snapshot#activity(Snapshot, ActivityQuery, String)}. An entry must pass all filters, and an empty string
+ * disables a filter. Each method that sets a filter returns a modified copy.
  *
- * @param tables null for all tables of clients
- * @param readable the tables whose values may be shown and compared; null for all. A server sets this by the rights of
- *     its caller
- * @param kinds empty for all
- * @param authors as in {@link DiffQuery#authors}
- * @param where conditions that the value before or after an entry must meet
- * @param keysOnly whether to leave out the bytes of the values
- * @param limit the most entries of a page
- * @param reference as in {@link #reference(String)}
- * @param keyContains as in {@link #keyContains(String)}
- * @param changedField as in {@link DiffQuery#changedField(String)}
- * @param scope whether records are listed, or changes of rights and rules
+ * @param tables the tables to list; null for all user tables
+ * @param readable the tables whose values may be returned and compared; null for all. A server sets this from the
+ *     caller's permissions
+ * @param kinds the kinds of change to list; empty for all
+ * @param authors the authors to list, each in a form that {@link DiffQuery#by(String)} accepts; empty for all
+ * @param where conditions, in the syntax of {@link Query#where(String)}, that the value before or after an entry must
+ *     satisfy
+ * @param keysOnly whether to omit the bytes of the values
+ * @param limit the maximum number of entries per page, 1 to {@link Query#LIMIT_MAX}
+ * @param reference the words that an entry's reference must contain; see {@link #reference(String)}
+ * @param keyContains the substring that an entry's key must contain; see {@link #keyContains(String)}
+ * @param changedField the JSON field that an entry must have changed; see {@link DiffQuery#changedField(String)}
+ * @param scope whether to list changes to records, administrative changes, or both
  */
 public record ActivityQuery(
         @Nullable List<TableName> tables,
@@ -40,27 +42,30 @@ public record ActivityQuery(
         String keyContains,
         String changedField,
         Scope scope) {
-    /** A longer value is compared with the conditions, but not shown. */
+    /**
+     * The maximum length in bytes of a value that a result includes. A longer value is still tested against the
+     * conditions, but its bytes are omitted.
+     */
     public static final int VALUE_BYTES_MAX = 128 << 10;
 
     private static final int TEXT_BYTES_MAX = 256;
 
-    /** What a list of activity covers. */
+    /** Selects whether the activity log lists changes to records, administrative changes, or both. */
     public enum Scope {
         /** The writes, deletes and erasures of records. */
         RECORDS,
         /**
-         * The changes of rights, tables, rules, retention, holds and signing keys. A server shows them to auditors and
-         * admins.
+         * Administrative changes: to permissions, tables, constraints, retention rules, legal holds and signing keys. A
+         * server shows them only to auditors and admins.
          */
         ADMIN,
-        /** Both. */
+        /** Both changes to records and administrative changes. */
         ALL;
 
         /**
-         * The scope with a name in lower case.
+         * Parses {@code records}, {@code admin} or {@code all}.
          *
-         * @throws IllegalArgumentException if there is none
+         * @throws IllegalArgumentException if the name is anything else
          */
         public static Scope parse(String name) {
             return Arrays.stream(values())
@@ -76,7 +81,13 @@ public record ActivityQuery(
         }
     }
 
-    /** @throws IllegalArgumentException if a filter is not valid, or asks for what no list of activity has */
+    /**
+     * Validates the filters.
+     *
+     * @throws IllegalArgumentException if the conditions, the changed field or the limit are invalid, if {@code kinds}
+     *     contains {@link RecordChange.Kind#EXPIRED}, if {@link Scope#ADMIN} is combined with conditions or a changed
+     *     field, or if {@code reference} or {@code keyContains} exceeds 256 bytes of UTF-8
+     */
     public ActivityQuery {
         DiffQuery unused = DiffQuery.of(TableName.DEFAULT)
                 .where(where)
@@ -97,7 +108,7 @@ public record ActivityQuery(
         }
     }
 
-    /** A query for records with any reference, key and field. */
+    /** Creates a query with the scope {@link Scope#RECORDS}, and no filter on the reference, key or changed field. */
     public ActivityQuery(
             @Nullable List<TableName> tables,
             @Nullable List<TableName> readable,
@@ -109,16 +120,17 @@ public record ActivityQuery(
         this(tables, readable, kinds, authors, where, keysOnly, limit, "", "", "", Scope.RECORDS);
     }
 
-    /** What has happened to the records of all tables, 1,000 entries on a page. */
+    /** Returns a query for all changes to the records of all user tables, with 1,000 entries per page. */
     public static ActivityQuery all() {
         return of(null, DiffQuery.of(TableName.DEFAULT));
     }
 
     /**
-     * Applies the kinds, authors, conditions, changed field, output and limit of a list of changes to single entries.
+     * Creates an activity query with the kinds, authors, conditions, changed field, keys-only setting and limit of a
+     * diff query. The filters then apply to individual entries.
      *
-     * @param table null for all tables of clients
-     * @throws IllegalArgumentException if it asks for expiries or for a system table
+     * @param table the table to list; null for all user tables. The table of {@code filter} is ignored
+     * @throws IllegalArgumentException if {@code filter} selects expiries, or {@code table} is a system table
      */
     public static ActivityQuery of(@Nullable TableName table, DiffQuery filter) {
         boolean keysOnly = filter.output() == DiffQuery.Content.KEYS;
@@ -129,9 +141,9 @@ public record ActivityQuery(
     }
 
     /**
-     * Only what concerns this table.
+     * Returns a copy that lists only the entries that affect the given table.
      *
-     * @throws IllegalArgumentException if it is a system table
+     * @throws IllegalArgumentException if the table is a system table
      */
     public ActivityQuery table(TableName table) {
         if (table.isSystem()) {
@@ -142,7 +154,7 @@ public record ActivityQuery(
     }
 
     /**
-     * The same query with other {@link #tables} and {@link #readable}.
+     * Returns a copy with {@link #tables} set to {@code listed}, and {@link #readable} set to {@code withValues}.
      *
      * @hidden
      */
@@ -162,13 +174,17 @@ public record ActivityQuery(
                 scope);
     }
 
-    /** Only what a principal or an end user did, as in {@link DiffQuery#by(String)}. */
+    /**
+     * Returns a copy that lists only the entries by the given principal or end user. {@link DiffQuery#by(String)}
+     * describes the accepted forms.
+     */
     public ActivityQuery by(String author) {
         return by(DiffQuery.of(TableName.DEFAULT).by(author).authors());
     }
 
     /**
-     * The same for any of several authors. A request to a server takes only one.
+     * Returns a copy that lists only the entries by any of the given authors. A request to a server accepts only one
+     * author.
      *
      * @hidden
      */
@@ -178,7 +194,11 @@ public record ActivityQuery(
                 tables, readable, kinds, wanted, where, keysOnly, limit, reference, keyContains, changedField, scope);
     }
 
-    /** Only entries of these kinds. */
+    /**
+     * Returns a copy that lists only entries of the given kinds.
+     *
+     * @throws IllegalArgumentException for {@link RecordChange.Kind#EXPIRED}, because an expiry writes no entry
+     */
     public ActivityQuery only(RecordChange.Kind... wanted) {
         return new ActivityQuery(
                 tables,
@@ -194,7 +214,10 @@ public record ActivityQuery(
                 scope);
     }
 
-    /** Only records whose value before or after the entry meets conditions. */
+    /**
+     * Returns a copy that lists an entry only if the record's value before or after it satisfies the conditions, which
+     * have the syntax of {@link Query#where(String)}.
+     */
     public ActivityQuery where(String conditions) {
         return new ActivityQuery(
                 tables,
@@ -211,39 +234,45 @@ public record ActivityQuery(
     }
 
     /**
-     * Only entries whose reference has this text as whole words: T-874 does not find T-8741. The case of A to Z is
-     * ignored.
+     * Returns a copy that lists only the entries whose {@linkplain Author#reference reference} contains the given
+     * string as whole words: T-874 does not match T-8741. Matching is case-insensitive for ASCII letters.
      */
     public ActivityQuery reference(String words) {
         return new ActivityQuery(
                 tables, readable, kinds, authors, where, keysOnly, limit, words, keyContains, changedField, scope);
     }
 
-    /** Only entries with this text in their key or their description. The case of A to Z is ignored. */
+    /**
+     * Returns a copy that lists only the entries whose key contains the given substring. For an administrative change,
+     * the description is searched too. Matching is case-insensitive for ASCII letters.
+     */
     public ActivityQuery keyContains(String part) {
         return new ActivityQuery(
                 tables, readable, kinds, authors, where, keysOnly, limit, reference, part, changedField, scope);
     }
 
-    /** Only entries that have changed this field of a record, as in {@link DiffQuery#changedField(String)}. */
+    /**
+     * Returns a copy that lists only the entries that changed the given JSON field.
+     * {@link DiffQuery#changedField(String)} defines what counts as a change.
+     */
     public ActivityQuery changedField(String field) {
         return new ActivityQuery(
                 tables, readable, kinds, authors, where, keysOnly, limit, reference, keyContains, field, scope);
     }
 
-    /** Lists records, changes of rights and rules, or both. */
+    /** Returns a copy that lists changes to records, administrative changes, or both. */
     public ActivityQuery scope(Scope wanted) {
         return new ActivityQuery(
                 tables, readable, kinds, authors, where, keysOnly, limit, reference, keyContains, changedField, wanted);
     }
 
-    /** Leaves out the bytes of the values. */
+    /** Returns a copy whose results omit the bytes of the values. */
     public ActivityQuery withoutValues() {
         return new ActivityQuery(
                 tables, readable, kinds, authors, where, true, limit, reference, keyContains, changedField, scope);
     }
 
-    /** Another size of a page. */
+    /** Returns a copy with the given maximum number of entries per page, 1 to {@link Query#LIMIT_MAX}. */
     public ActivityQuery limit(int entries) {
         return new ActivityQuery(
                 tables,
@@ -259,13 +288,14 @@ public record ActivityQuery(
                 scope);
     }
 
-    /** Whether a filter looks into values. */
+    /** Returns whether evaluating this query reads values, because it has conditions or a changed field. */
     public boolean comparesValues() {
         return !where.isBlank() || !changedField.isEmpty();
     }
 
     /**
-     * Whether an author, as the ledger has it, passes {@link #authors} and {@link #reference()}. No name is looked up.
+     * Returns whether an author string, as stored in the ledger, passes the filters {@link #authors} and
+     * {@link #reference()}. Principal names are not resolved to ids.
      */
     public boolean wantsAuthor(String recorded) {
         return (authors.isEmpty() || authors.stream().anyMatch(Author.parse(recorded)::matches))
@@ -273,7 +303,7 @@ public record ActivityQuery(
                         || TextSearch.hasWords(Author.parse(recorded).reference(), reference));
     }
 
-    /** Whether a key passes {@link #keyContains()}. */
+    /** Returns whether a key passes the filter {@link #keyContains()}. */
     public boolean wantsKey(byte[] key) {
         return keyContains.isEmpty() || TextSearch.contains(key, keyContains);
     }

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of {@link Engine#apply}.
  *
- * @param outcomes one for each batch of the proposal, in order
- * @param head the end of the block that was appended, or null if no entry was added
+ * @param outcomes the outcome of each batch of the proposal, in order
+ * @param head the ledger's head after the appended block; null if the proposal added no entry, and so no block
  * @hidden
  */
 @Internal

@@ -24,8 +24,8 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of an encrypted continuous backup. The first one encrypts, and the others only decrypt.
- * docs/internals/formats.md describes their file.
+ * The keys of an encrypted continuous backup. The first key encrypts new objects, and the others only decrypt older
+ * ones. docs/internals/formats.md describes the key file.
  *
  * <p>Threading: immutable.
  *
@@ -33,17 +33,17 @@ import org.jspecify.annotations.Nullable;
  */
 @Internal
 public final class BackupEncryption {
-    /** No key: the backup is not encrypted. */
+    /** The empty key set, for a backup that is not encrypted. */
     public static final BackupEncryption NONE = new BackupEncryption(Map.of());
 
     private static final String HMAC = "HmacSHA256";
-    private static final int FILE_MAX = 1 << 20;
+    private static final int FILE_BYTES_MAX = 1 << 20;
     private static final HexFormat HEX = HexFormat.of();
 
-    /** The hex digits of an id, and those of an id and its key together. */
+    /** The number of hex digits in a key id. In the key file, each id is followed by the 64 hex digits of its key. */
     private static final int ID_DIGITS = 16;
 
-    private static final int DIGITS = ID_DIGITS + 64;
+    private static final int ID_AND_KEY_DIGITS = ID_DIGITS + 64;
 
     private final Map<String, byte[]> keys;
 
@@ -51,24 +51,27 @@ public final class BackupEncryption {
         this.keys = keys;
     }
 
-    /** Reads a key file. No message repeats a line of it. */
+    /** Reads a key file. Error messages never quote its contents. */
     public static BackupEncryption read(Path file) throws IOException {
-        return parse(file, text(file));
+        return parse(file, readText(file));
     }
 
-    private static String text(Path file) throws IOException {
+    private static String readText(Path file) throws IOException {
         try (ReadableFile in = Environment.system().fileSystem().openForReading(file)) {
-            byte[] bytes = new byte[(int) Math.min(FILE_MAX, in.size())];
+            byte[] bytes = new byte[(int) Math.min(FILE_BYTES_MAX, in.size())];
             return KeyFileText.decode(Arrays.copyOf(bytes, Math.max(0, in.read(0, bytes, 0, bytes.length))));
         }
     }
 
-    /** As {@link #read(Path)}, for a pipe. */
+    /** Reads a key file from a stream, such as a pipe. {@code name} is used only in error messages. */
     public static BackupEncryption read(Path name, InputStream pipe) throws IOException {
-        return parse(name, KeyFileText.decode(pipe.readNBytes(FILE_MAX)));
+        return parse(name, KeyFileText.decode(pipe.readNBytes(FILE_BYTES_MAX)));
     }
 
-    /** Only the digits count, because a password manager may join lines, and an editor may wrap them. */
+    /**
+     * Parses the contents of a key file. Comment lines, white space and line breaks are ignored, because a password
+     * manager may join lines, and an editor may wrap them.
+     */
     private static BackupEncryption parse(Path file, String text) throws IOException {
         Map<String, byte[]> keys = new LinkedHashMap<>();
         List<String> lines = text.lines().map(String::strip).toList();
@@ -78,7 +81,7 @@ public final class BackupEncryption {
             String line = lines.get(i).startsWith("#") ? "" : lines.get(i).replaceAll("\\s", "");
             for (int at = 0; at < line.length(); at++) {
                 firstLine = digits.isEmpty() ? i + 1 : firstLine;
-                if (digits.append(line.charAt(at)).length() == DIGITS) {
+                if (digits.append(line.charAt(at)).length() == ID_AND_KEY_DIGITS) {
                     byte[] key = keyOf(digits.toString(), file, firstLine);
                     keys.put(idOf(key), key);
                     digits.setLength(0);
@@ -86,7 +89,7 @@ public final class BackupEncryption {
             }
         }
         if (!digits.isEmpty()) {
-            throw damaged(file, firstLine);
+            throw invalidKeyLine(file, firstLine);
         }
         if (keys.isEmpty()) {
             throw new IOException(
@@ -98,23 +101,24 @@ public final class BackupEncryption {
     private static byte[] keyOf(String digits, Path file, int line) throws IOException {
         byte[] key = digits.matches("[0-9a-f]+") ? HEX.parseHex(digits.substring(ID_DIGITS)) : null;
         if (key == null || !digits.startsWith(idOf(key))) {
-            throw damaged(file, line);
+            throw invalidKeyLine(file, line);
         }
         return key;
     }
 
-    private static IOException damaged(Path file, int line) {
+    private static IOException invalidKeyLine(Path file, int line) {
         return new IOException("line " + line + " of " + file + " is not a backup key, or is damaged. Use the file that"
                 + " 'blockdb-cli backup new-key' has written");
     }
 
     /**
-     * Writes a key file with a new key, which only its owner can read.
+     * Generates a key, and writes it durably as the first key of a key file.
      *
-     * @param replace whether the file must exist, and keeps its keys, owner and mode. Otherwise it must not exist
+     * @param replace true to add the key to an existing file, which keeps its older keys, owner and mode; false to
+     *     create a new file that only its owner can read
      */
     public static BackupEncryption generate(Path file, boolean replace) throws IOException {
-        String older = replace ? text(file) : "";
+        String older = replace ? readText(file) : "";
         if (replace) {
             parse(file, older);
         }
@@ -139,12 +143,14 @@ public final class BackupEncryption {
         return parse(file, text);
     }
 
-    /** The ids of the keys, which are no secret. Empty for {@link #NONE}. */
+    /** Returns the ids of the keys, with the encrypting key first; empty for {@link #NONE}. The ids are not secret. */
     public List<String> ids() {
         return List.copyOf(keys.keySet());
     }
 
-    /** Derives the 32 bytes that encrypt one object. Returns null if no key has the id. */
+    /**
+     * Derives the 32-byte key for one backup object from the key with the given id. Returns null if no key has that id.
+     */
     public byte @Nullable [] derive(String id, byte[] salt) {
         byte[] key = keys.get(id);
         return key == null ? null : expand(key, "BlockDB backup object", salt);
@@ -154,7 +160,10 @@ public final class BackupEncryption {
         return HEX.formatHex(expand(key, "BlockDB backup key id", new byte[0]), 0, 8);
     }
 
-    /** The first block of HKDF-Expand (RFC 5869). A random key needs no extraction. */
+    /**
+     * Computes the first output block of HKDF-Expand (RFC 5869). HKDF-Extract is skipped, because the key is already
+     * uniformly random.
+     */
     private static byte[] expand(byte[] key, String label, byte[] salt) {
         try {
             Mac mac = Mac.getInstance(HMAC);

@@ -1,18 +1,23 @@
 package io.blockdb.db;
 
 /**
- * How to make a backup.
+ * The options of a snapshot backup, for {@link BlockDb#backup}.
  *
- * @param withKeys whether to copy the private keys. Anyone who has such a backup can sign for the ledger
- * @param link whether files that never change may be hard links. Index files then are, because they can be rebuilt.
- *     Ledger segments are linked only if the disk is short of room, which {@link BackupReport#warning} reports
- * @param keptFree free bytes that do not count as room for that choice, because the program stops writing without them
+ * @param withKeys whether to copy the private signing keys. Anyone who obtains such a backup can sign for the ledger
+ * @param link whether immutable files may be hard-linked instead of copied. Index files are then linked, because they
+ *     can be rebuilt. Ledger segments are linked only if the disk has too little free space for copies, which
+ *     {@link BackupReport#warning} reports
+ * @param keptFree the number of free bytes that the application needs in order to keep writing. They do not count as
+ *     available when the backup chooses between copying and linking segments
  */
 public record BackupOptions(boolean withKeys, boolean link, long keptFree) {
-    /** No private keys; hard links are allowed. */
+    /** The default options: private keys are not copied, and hard links are allowed. */
     public static final BackupOptions DEFAULT = new BackupOptions(false, true);
 
-    /** Options for a program that writes until the disk is down to the database's reserve. */
+    /**
+     * Creates options with a {@code keptFree} of 0, for an application that needs no free space beyond the database's
+     * own reserve.
+     */
     public BackupOptions(boolean withKeys, boolean link) {
         this(withKeys, link, 0);
     }

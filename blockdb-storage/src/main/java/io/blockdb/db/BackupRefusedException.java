@@ -3,8 +3,9 @@ package io.blockdb.db;
 import java.io.IOException;
 
 /**
- * A directory cannot be used as the backup that was asked for: it holds other files, another ledger, blocks that differ
- * from the database's, or a ledger that cannot be proved. Nothing in it was changed.
+ * Thrown if a directory cannot be used for the requested backup, restore or repair: it contains unrelated files,
+ * another ledger, blocks that differ from the database's, or a ledger that fails verification. The directory was not
+ * modified.
  */
 public class BackupRefusedException extends IOException {
     private static final long serialVersionUID = 1L;

@@ -7,24 +7,25 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The result of a backup.
+ * The result of creating or updating a snapshot backup.
  *
- * @param ledgerId id of the ledger
- * @param blocks number of blocks in the backup
- * @param entries number of entries in the backup
- * @param checkpointSize number of blocks that the backup's checkpoint covers; 0 if there is no checkpoint
+ * @param ledgerId the id of the ledger
+ * @param blocks the number of blocks in the backup
+ * @param entries the number of entries in the backup
+ * @param checkpointSize the number of blocks that the backup's checkpoint covers; 0 if it has no checkpoint
  * @param notSigned why no newer checkpoint could be signed; empty if one was signed
- * @param filesKept number of files that were already there
- * @param filesLinked number of files that are hard links to the database's files
- * @param filesCopied number of files that were copied
- * @param bytesCopied number of bytes that were copied
- * @param erasedKept number of values that the backup still contains although they were erased after this run or the
- *     previous one copied them
+ * @param filesKept the number of files that an earlier run had already written
+ * @param filesLinked the number of files that are hard links to the database's files
+ * @param filesCopied the number of files that were copied
+ * @param bytesCopied the number of bytes that were copied
+ * @param erasedKept the number of erased values that the backup still contains, because they were erased after this run
+ *     or the previous one had copied them
  * @param withKeys whether the backup contains private keys
- * @param recorded whether the database remembers the backup; it cannot if it is open read-only
- * @param shards the report of each shard; empty for a database with one ledger
- * @param segmentsShared number of ledger segments that are hard links, for lack of room, to files of the database or of
- *     another backup. Corruption of such a file hits both
+ * @param recorded whether the backup was added to the database's list of known backups; false if the database is open
+ *     read-only
+ * @param shards the report of each shard; empty for a database without shards
+ * @param segmentsShared the number of ledger segments that are hard links to files of the database or of another
+ *     backup, because disk space was short. Corruption of such a file affects both
  */
 public record BackupReport(
         LedgerId ledgerId,
@@ -41,12 +42,12 @@ public record BackupReport(
         boolean recorded,
         List<BackupReport> shards,
         int segmentsShared) {
-    /** Copies the list. */
+    /** Creates a report with an unmodifiable copy of {@code shards}. */
     public BackupReport {
         shards = List.copyOf(shards);
     }
 
-    /** The report of a backup that shares no segment with its database. */
+    /** Creates the report of a backup that has no hard-linked ledger segments. */
     public BackupReport(
             LedgerId ledgerId,
             long blocks,
@@ -78,7 +79,7 @@ public record BackupReport(
                 0);
     }
 
-    /** The report of one ledger. */
+    /** Creates the report for a single ledger, with no hard-linked ledger segments. */
     public BackupReport(
             LedgerId ledgerId,
             long blocks,
@@ -108,7 +109,10 @@ public record BackupReport(
                 List.of());
     }
 
-    /** The report of all shards. It has the sums of their numbers, and the id of shard 0. */
+    /**
+     * Combines the reports of all shards, given in shard order. The result has the sums of their counts, and the ledger
+     * id of shard 0.
+     */
     public static BackupReport ofShards(List<BackupReport> shards) {
         return new BackupReport(
                 shards.get(0).ledgerId,
@@ -130,12 +134,15 @@ public record BackupReport(
                 shards.stream().mapToInt(BackupReport::segmentsShared).sum());
     }
 
-    /** The heights at which the shards end, such as {@code 12.40.7}. Empty without shards. */
+    /**
+     * Returns the cross-shard snapshot (cut) that the backup contains: the height of each shard's last block, such as
+     * {@code 12.40.7}. Returns an empty string for a database without shards.
+     */
     public String cut() {
         return shards.stream().map(shard -> Long.toString(shard.blocks - 1)).collect(Collectors.joining("."));
     }
 
-    /** What to tell the operator if the backup shares segments. */
+    /** Returns a warning for the operator if the backup has hard-linked ledger segments, and otherwise empty. */
     public Optional<String> warning() {
         return segmentsShared == 0
                 ? Optional.empty()

@@ -6,34 +6,43 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One shard, as a backup of all shards reads it. Each call may reach another replica, and may be repeated.
+ * The interface through which a snapshot backup of all shards reads one shard. Each call may reach a different replica,
+ * and may be retried.
  *
  * @hidden
  */
 @Internal
 public interface BackupSource {
     /**
-     * What proves the blocks of a backup.
+     * The checkpoint for the blocks of a backup.
      *
-     * @param note a checkpoint that covers no other blocks, or null
-     * @param notSigned why it does not cover all of them, or lacks signatures; else empty
+     * @param note a checkpoint in signed-note format that covers no block beyond the backup; null if there is none
+     * @param notSigned why the checkpoint does not cover all of the backup's blocks, or lacks signatures; otherwise
+     *     empty
      */
     record Signed(@Nullable String note, String notSigned) {}
 
-    /** Takes closed cuts of all shards. */
+    /**
+     * A source of consistent cross-shard snapshots (cuts), in which no block depends on an entry that is outside the
+     * snapshot.
+     */
     @FunctionalInterface
     interface Cuts {
-        /** For each shard, the height of its last block in a new cut. */
+        /** Takes a cross-shard snapshot, and returns the height of each shard's last block in it. */
         List<Long> take() throws IOException;
     }
 
-    /** Signs the first blocks, and records that a directory gets them, so that an erasure can name it. */
+    /**
+     * Records that a backup directory will contain the first {@code blocks} blocks, and signs a checkpoint of them. The
+     * record lets a later erasure list the backups that still contain the value.
+     */
     Signed announce(String directory, long blocks) throws IOException;
 
     /**
-     * The frames of the blocks from a height on, without erased values: at least one, and a few megabytes at most.
+     * Returns the encoded frames of consecutive blocks from height {@code from} on, without erased values. One call
+     * returns at least one frame, and at most a few megabytes.
      *
-     * @param end the height of the first block that is not wanted
+     * @param end the height at which to stop, exclusive
      */
     List<byte[]> frames(long from, long end) throws IOException;
 }

@@ -17,26 +17,26 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A batch as it is proposed: the operations of one author, the salts of their values, an optional request id, and the
- * conditions under which it is written.
- * Everything random or local is already decided here, so that accepting the batch depends on the ledger alone.
+ * An atomic batch in the form in which it is proposed: one author's operations, the salts of their values, an optional
+ * request id, and preconditions. All random and node-local inputs are fixed here, so whether the batch is accepted
+ * depends only on the ledger.
  *
  * <p>The entries of puts and deletes depend only on the batch. {@link #prepare} encodes and hashes them in the caller's
- * thread, which relieves the committer.
+ * thread, which takes that work off the committing thread.
  *
- * <p>Threading: one thread creates and prepares a batch, then hands it to the committer.
+ * <p>Threading: not thread-safe. One thread creates and prepares a batch, and then hands it to the committing thread.
  *
  * @hidden
  */
 @Internal
 public final class Batch {
-    /** The most puts and deletes in one batch. */
+    /** The maximum number of puts and deletes in one batch. */
     public static final int OPERATIONS_MAX = 10_000;
 
-    /** The most conditions in one batch. */
+    /** The maximum number of conditions in one batch. */
     public static final int CONDITIONS_MAX = 10_000;
 
-    /** The most bytes of keys and values in one batch, with the keys of its conditions. */
+    /** The maximum total size in bytes of a batch's keys and values, including the keys in its conditions. */
     public static final int BYTES_MAX = 8 << 20;
 
     public static final byte[] NO_SALT = {};
@@ -44,17 +44,18 @@ public final class Batch {
     private static final byte[] EMPTY = {};
 
     /**
-     * The conditions of {@link Principals#basis}: on the principal, on its credential, and on up to 100 of its groups.
+     * The number of permission conditions ({@link Principals#basis}) that are exempt from the batch's limits: one for
+     * the principal, one for its credential, and one for each of up to 100 groups.
      */
-    private static final int ON_RIGHTS_MAX = 102;
+    private static final int PERMISSION_CONDITIONS_MAX = 102;
 
     /**
-     * An upper bound for an entry of a system table, leaf data and value together. The value may contain the key of an
-     * erased entry in base64, and texts that JSON escaping makes up to six times longer.
+     * An upper bound in bytes for the leaf data and value of a system table entry. The value may contain an erased
+     * entry's key in base64, and strings that JSON escaping makes up to six times longer.
      */
     private static final int SYSTEM_ENTRY_BYTES = 128 << 10;
 
-    /** An upper bound for an entry that says that a transaction was committed. */
+    /** An upper bound in bytes for a transaction's commit record. */
     private static final int COMMITTED_ENTRY_BYTES = 1 << 10;
 
     private final String author;
@@ -71,32 +72,35 @@ public final class Batch {
     private RuleCheck ruleCheck = RuleCheck.NONE;
 
     /**
-     * What the proposer of a batch has found when it compared the values with the rules of their tables. Replicas take
-     * its word, so they decide alike even if their releases read a rule differently.
+     * The result of checking a batch's values against the table constraints. Only the proposing member evaluates
+     * constraints. Replicas trust this result, so they reach the same decision even if their releases interpret a
+     * constraint differently.
      *
-     * @param entries it knew the rules in this many entries of the ledger
-     * @param violations the numbers of the puts whose values fail
+     * @param entries the number of ledger entries at the time of the check, which identifies the constraints that were
+     *     used
+     * @param violations the indexes of the puts whose values violate a constraint
      */
     public record RuleCheck(long entries, List<Integer> violations) {
-        /** The proposer knew no rule of any table of the batch. */
+        /** The result when the proposer found no constraint for any table of the batch. */
         public static final RuleCheck NONE = new RuleCheck(0, List.of());
     }
 
-    /** Creates a batch without conditions. As {@link #Batch(String, List, List, byte[], List)}. */
+    /** Creates a batch without conditions. {@link #Batch(String, List, List, byte[], List)} describes the arguments. */
     public Batch(String author, List<Operation> operations, List<byte[]> salts, byte @Nullable [] requestId) {
         this(author, operations, salts, requestId, List.of());
     }
 
     /**
-     * Creates a batch. The arrays are not copied and must not change.
+     * Creates a batch. The arrays are not copied, and must not be modified.
      *
-     * @param author who writes, or an empty string; at most 255 bytes of UTF-8 without control characters
-     * @param operations at least one
-     * @param salts a salt for each operation: 16 bytes, or none
-     * @param requestId 1 to 128 bytes, or null
-     * @param conditions all of them must hold; none if empty
+     * @param author the author of the entries, or an empty string; at most 255 bytes of UTF-8 without control
+     *     characters
+     * @param operations at least one operation
+     * @param salts one salt for each operation: 16 bytes, or an empty array for no salt
+     * @param requestId an idempotency key of 1 to 128 bytes, or null
+     * @param conditions preconditions that must all hold; may be empty
      * @throws IllegalArgumentException if there are more than {@link #OPERATIONS_MAX} puts and deletes, if their keys
-     *     and values have more than {@link #BYTES_MAX} bytes, or if another limit is exceeded
+     *     and values exceed {@link #BYTES_MAX} bytes, or if another limit is exceeded
      */
     public Batch(
             String author,
@@ -140,67 +144,69 @@ public final class Batch {
         }
     }
 
-    /** The author, or an empty string. */
+    /** Returns the author, or an empty string if the batch has none. */
     public String author() {
         return author;
     }
 
-    /** The operations, in order. */
     public List<Operation> operations() {
         return operations;
     }
 
-    /** The salt of an operation; empty if it has none. */
+    /** Returns the salt of the operation at the given index; an empty array if it has none. */
     public byte[] salt(int operation) {
         return salts.get(operation);
     }
 
-    /** The request id, or null. */
+    /** Returns the request id (idempotency key), or null if the batch has none. */
     public byte @Nullable [] requestId() {
         return requestId;
     }
 
-    /** The conditions, in order. */
     public List<Condition> conditions() {
         return conditions;
     }
 
     /**
-     * Has this batch decided as by the releases in which conditions saw neither erasures nor rights. A cluster needs
-     * that while it has such a member, and for the proposals that such members have left in its log.
+     * Marks this batch for the condition semantics of older releases, in which a condition ignores erasures and cannot
+     * refer to permissions. A cluster needs this while it has a member of such a release, and when it replays that
+     * member's proposals from the Raft log.
      */
     public Batch byFormerRules() {
         formerRules = true;
         return this;
     }
 
-    /** Whether {@link #byFormerRules} was called. */
+    /** Returns whether this batch uses the condition semantics of older releases; see {@link #byFormerRules}. */
     public boolean hasFormerRules() {
         return formerRules;
     }
 
     /**
-     * Applies the rule of release 0.3.0 to this batch. That rule counts the deleted and expired keys of a range against
-     * {@link #CONDITIONS_MAX}. A cluster needs that while it has such a member, and for the proposals that are in its
-     * log.
+     * Marks this batch for the range limit of release 0.3.0, which also counts a range condition's deleted and expired
+     * keys against {@link #CONDITIONS_MAX}. A cluster needs this while it has a member of that release, and when it
+     * replays such proposals from the Raft log.
      */
     public Batch countingDeletedKeys() {
         countsDeletedKeys = true;
         return this;
     }
 
-    /** Whether {@link #countingDeletedKeys} or {@link #byFormerRules} was called. */
+    /**
+     * Returns whether deleted and expired keys count against the limit of range conditions, which is the case after
+     * {@link #countingDeletedKeys} or {@link #byFormerRules}.
+     */
     public boolean countsDeletedKeys() {
         return countsDeletedKeys || formerRules;
     }
 
-    /** Records how the values were checked. */
+    /** Attaches the result of the constraint check, and returns this batch. */
     public Batch checked(RuleCheck check) {
         ruleCheck = check;
         return this;
     }
 
-    /** How the values were checked. */
+    /** Returns the result of the constraint check; {@link RuleCheck#NONE} if none was attached. */
     public RuleCheck ruleCheck() {
         return ruleCheck;
     }
@@ -209,7 +215,7 @@ public final class Batch {
         return authorUtf8;
     }
 
-    /** Checks the limits and returns the most bytes that the batch can add to a block. */
+    /** Checks the batch's limits, and returns an upper bound for the bytes that it adds to a block. */
     private long checkLimits() {
         int clientOperations = 0;
         long bytes = checkConditions();
@@ -224,12 +230,14 @@ public final class Batch {
                 bytes += delete.key().length;
                 leaves += EntryLeaf.encodedLength(authorUtf8.length, delete.table(), 0);
             } else if (operation instanceof Operation.Prepare) {
-                // The part stores each key once more, and the table of each condition for both ends of its range.
+                // A prepared part stores each key a second time, and each condition's table name at both ends of its
+                // range.
                 leaves += leaves + bytes + COMMITTED_ENTRY_BYTES * (1L + conditions.size());
             } else if (operation instanceof Operation.Decide decide) {
                 leaves += COMMITTED_ENTRY_BYTES * (1L + decide.parts().size());
             } else if (operation instanceof Operation.EndPart) {
-                leaves += COMMITTED_ENTRY_BYTES; // The rules limit what parts add to a block.
+                leaves += COMMITTED_ENTRY_BYTES; // Count only the outcome record: PartRules separately caps the bytes
+                // that resolved parts add to a block.
             } else {
                 boolean committed = operation instanceof Operation.EndTransaction end && end.committed();
                 leaves += committed ? COMMITTED_ENTRY_BYTES : SYSTEM_ENTRY_BYTES;
@@ -249,10 +257,10 @@ public final class Batch {
     /** Checks the limits of the conditions and returns the bytes of their keys. */
     private long checkConditions() {
         long bytes = 0;
-        int free = 0;
+        int exempt = 0;
         for (Condition condition : conditions) {
-            if (condition.isOnRights() && free < ON_RIGHTS_MAX) {
-                free++;
+            if (condition.isOnRights() && exempt < PERMISSION_CONDITIONS_MAX) {
+                exempt++;
                 continue;
             }
             if (condition instanceof Condition.OfKey ofKey) {
@@ -264,9 +272,9 @@ public final class Batch {
                 bytes += to == null ? 0 : checkLength(to, 0);
             }
         }
-        if (conditions.size() - free > CONDITIONS_MAX) {
+        if (conditions.size() - exempt > CONDITIONS_MAX) {
             throw new IllegalArgumentException("a batch has at most " + CONDITIONS_MAX + " conditions, this one has "
-                    + (conditions.size() - free));
+                    + (conditions.size() - exempt));
         }
         return bytes;
     }
@@ -279,14 +287,14 @@ public final class Batch {
         return key.length;
     }
 
-    /** The most bytes of leaf data and values that the batch can add to a block. */
+    /** Returns an upper bound for the bytes of leaf data and values that this batch adds to a block. */
     public long blockBytes() {
         return blockBytes;
     }
 
     /**
-     * Encodes and hashes the entries of all puts and deletes, so that the committer does not have to. The entries of
-     * other operations depend on the ledger and are made later.
+     * Encodes and hashes the entries of all puts and deletes, so that the committing thread does not have to. The
+     * entries of other operations depend on the ledger, and are built later. A second call does nothing.
      *
      * @throws IllegalArgumentException if an entry exceeds a limit of LEDGER.md; the message names the operation
      */
@@ -295,18 +303,18 @@ public final class Batch {
             return this;
         }
         @Nullable BlockEntry[] entries = new BlockEntry[operations.size()];
-        try (ParallelPrecompute<BlockEntry> ahead =
+        try (ParallelPrecompute<BlockEntry> precomputed =
                 ParallelPrecompute.start(entries.length, blockBytes, this::makeEntry)) {
             for (int i = 0; i < entries.length; i++) {
-                BlockEntry made = ahead == null ? null : ahead.made(i);
-                entries[i] = made == null ? makeEntry(i) : made;
+                BlockEntry entry = precomputed == null ? null : precomputed.made(i);
+                entries[i] = entry == null ? makeEntry(i) : entry;
             }
         }
         prepared = entries;
         return this;
     }
 
-    /** Also computes the {@link PreparedBlock}, if the batch has only puts and deletes. */
+    /** Calls {@link #prepare}, and also precomputes a {@link PreparedBlock} if the batch has only puts and deletes. */
     public void prepareBlock(int inlineValueLimit) {
         prepare();
         if (operations.stream().allMatch(each -> each instanceof Operation.Put || each instanceof Operation.Delete)) {
@@ -317,7 +325,10 @@ public final class Batch {
         }
     }
 
-    /** Returns the result of {@link #prepareBlock} once, and otherwise null. */
+    /**
+     * Returns the block that {@link #prepareBlock} precomputed, and clears the reference to it. Returns null if there
+     * is none.
+     */
     public @Nullable PreparedBlock takePreparedBlock() {
         PreparedBlock taken = preparedBlock;
         preparedBlock = null;
@@ -346,7 +357,7 @@ public final class Batch {
         return null;
     }
 
-    /** The entry that {@link #prepare} made for a put or delete. The batch must be prepared. */
+    /** Returns the encoded entry of the put or delete at the given index. {@link #prepare} must have been called. */
     public BlockEntry prepared(int operation) {
         @Nullable BlockEntry[] entries = prepared;
         BlockEntry entry = entries == null ? null : entries[operation];
@@ -356,7 +367,7 @@ public final class Batch {
         return entry;
     }
 
-    /** Encodes and hashes one entry. */
+    /** Encodes and hashes one entry. {@code joined} is true if the next entry belongs to the same batch. */
     public static BlockEntry entry(
             int kind,
             byte[] author,
@@ -366,12 +377,13 @@ public final class Batch {
             byte[] salt,
             long expiresAt,
             boolean joined) {
-        // A short frame has no digest. If its value changed between hashing and writing, the chain would break.
-        byte[] stable =
+        // Copy a value that may go into a short frame, which stores no digest. If the caller modified the array between
+        // hashing and writing, the hash chain would break.
+        byte[] stableValue =
                 !joined && value.length <= BlockEntry.SHORT_VALUE_MAX ? Arrays.copyOf(value, value.length) : value;
-        byte[] leaf = EntryLeaf.encode(kind, author, table, key, stable, salt, expiresAt, joined);
+        byte[] leaf = EntryLeaf.encode(kind, author, table, key, stableValue, salt, expiresAt, joined);
         byte[] hash = new byte[Hash.LENGTH];
         MerkleTree.leafHash(leaf, 0, leaf.length, hash, 0);
-        return new BlockEntry(leaf, hash, new StoredValue(stable, salt));
+        return new BlockEntry(leaf, hash, new StoredValue(stableValue, salt));
     }
 }

@@ -33,8 +33,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An embedded database that keeps every write in a hash-chained ledger.
- *
+ * An embedded key-value database that keeps every write in a hash-chained ledger.
  * <pre>{@code
  * try (BlockDb db = BlockDb.open(Path.of("data"), Options.defaults())) {
  *     Commit commit = db.put("invoice-17".getBytes(UTF_8), "paid".getBytes(UTF_8));
@@ -42,28 +41,36 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
+ * <p><b>Ledger.</b> Each put or delete is an <i>entry</i>, numbered by a gapless <i>sequence</i>. Entries are stored in
+ * timestamped <i>blocks</i>, numbered by <i>height</i>. Both numbers start at 0. The entries of one key are its
+ * <i>revisions</i>.
+ *
  * <p><b>Tables.</b> Every key belongs to a table. A table is write-once unless it was created as versioned. In a
- * write-once table a key keeps its first value for good; putting the same value again is not an error and writes
- * nothing. In a versioned table a put adds a revision and a delete hides the key; {@link #history} returns every
- * revision. A key has 1 to 64,000 bytes. Key and value together have at most 8 MiB.
+ * write-once table, a key keeps its first value permanently; putting the same value again succeeds and writes nothing.
+ * In a versioned table, a put adds a revision and a delete hides the key; {@link #history} returns every revision. A
+ * key has 1 to 64,000 bytes, and a key and its value together have at most 8 MiB. A read or write with an invalid key
+ * throws {@link IllegalArgumentException}.
  *
- * <p><b>Durability.</b> When a write returns, it is on disk, unless {@link Options#walSyncIntervalMillis} is set.
- * Concurrent writes are committed together, with one sync.
+ * <p><b>Durability.</b> A write is synced to disk (fsync) before it returns, unless
+ * {@link Options#walSyncIntervalMillis} is set. Concurrent writes share one sync (group commit).
  *
- * <p><b>Proofs.</b> A {@link #receipt} proves an entry to anyone who has the ledger's verifier keys ({@link #keys}). It
- * rests on a signed {@link #checkpoint}. The database signs checkpoints at an interval while there are new writes, and
- * when it is closed.
+ * <p><b>Authors.</b> An {@code author} argument is stored permanently in the entries that the call writes. It has at
+ * most 255 bytes of UTF-8 without control characters, and may be empty.
+ *
+ * <p><b>Proofs.</b> A {@link #receipt} is an inclusion proof for an entry, which anyone with the ledger's public keys
+ * ({@link #keys}) can check. It is based on a signed {@link #checkpoint}. The database signs checkpoints periodically
+ * while there are new writes, and when it is closed.
  *
  * <p><b>Failures.</b> If writing or syncing the ledger fails, the write throws {@link OutcomeUnknownException}. The
- * database then accepts no more writes ({@link ReadOnlyException}) until it is closed and opened again; reads keep
- * working. Other failures, such as a failed flush of the index, are retried. When the disk is nearly full, writes throw
+ * database then rejects all writes with {@link ReadOnlyException} until it is closed and reopened; reads keep working.
+ * Failed background tasks, such as a memtable flush, are retried. When the disk is nearly full, writes throw
  * {@link io.blockdb.ledger.DiskFullException} and change nothing.
  *
- * <p>Threading: all methods may be called from any thread. Only one process at a time can open a directory for writing.
- * Others can open it read-only meanwhile, and follow the writer with {@link #refresh}.
+ * <p>Threading: thread-safe. Only one process at a time can open a directory for writing. Other processes can open it
+ * read-only at the same time, and call {@link #refresh} to see new writes.
  */
 public final class BlockDb implements AutoCloseable {
-    private final Components parts;
+    private final Components components;
     private final Engine engine;
     private final TotalsChecker totals;
     private final Transactions transactions;
@@ -71,27 +78,29 @@ public final class BlockDb implements AutoCloseable {
     private final RetentionSweeper sweeper;
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    private BlockDb(Components parts) {
-        this.parts = parts;
-        this.totals = new TotalsChecker(parts.state, TotalsRecorder.STEPS_PER_CALL);
-        this.engine = new Engine(parts.state, parts.appender, parts.totals, parts.packer, () -> ifOpen().signing);
-        this.transactions =
-                new Transactions(this::present, parts.state.catalog(), parts.writePath, parts.state.timings());
-        this.shard = new ShardLedger(parts.state, parts.views, parts.writePath);
-        this.sweeper = parts.startSweeper(shard::sweep);
+    private BlockDb(Components components) {
+        this.components = components;
+        this.totals = new TotalsChecker(components.state, TotalsRecorder.STEPS_PER_CALL);
+        this.engine = new Engine(
+                components.state, components.appender, components.totals, components.packer, () -> ifOpen().signing);
+        this.transactions = new Transactions(
+                this::currentSnapshot, components.state.catalog(), components.writePath, components.state.timings());
+        this.shard = new ShardLedger(components.state, components.views, components.writePath);
+        this.sweeper = components.startSweeper(shard::sweep);
     }
 
     /**
-     * Opens the database in a directory. Creates one if there is none, unless the options forbid that. In the
-     * directory of a member of a cluster, every write throws a {@link ReadOnlyException}.
+     * Opens the database in a directory, and recovers it after a crash. If there is no database, this creates one,
+     * unless the options forbid that. If the directory belongs to a cluster member, every write throws
+     * {@link ReadOnlyException}. The caller must close the result.
      *
      * @throws NoDatabaseException if there is no database and the options forbid creating one
-     * @throws NotADatabaseException if the directory holds other files; nothing was changed
-     * @throws DatabaseInUseException if this process or another one has the database open for writing, and it is not
-     *     opened read-only
-     * @throws io.blockdb.base.UnsupportedFormatException if a newer version wrote the database; nothing was changed
-     * @throws CorruptionException if the ledger is damaged and is opened for writing. A read-only open succeeds: it
-     *     serves the blocks before the damage, and a read throws if its answer may be after the damage
+     * @throws NotADatabaseException if the directory contains unrelated files; nothing was changed
+     * @throws DatabaseInUseException if this process or another one has the database open for writing, and
+     *     {@link Options#readOnly} is not set
+     * @throws io.blockdb.base.UnsupportedFormatException if a newer release wrote the database; nothing was changed
+     * @throws CorruptionException if the ledger is corrupt and is opened for writing. A read-only open succeeds and
+     *     serves the blocks before the corruption; a read then throws if its result could depend on a later block
      * @throws IOException if a file cannot be read or written
      */
     public static BlockDb open(Path directory, Options options) throws IOException {
@@ -99,26 +108,27 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * Opens the database of a cluster member. The replication commits all writes and decides whether a checkpoint may
-     * be signed. If the directory holds no database, this creates an <i>unborn</i> one: it has no block and no ledger
-     * id until a proposal founds the ledger or block 0 is appended.
+     * Opens the database of a cluster member. Applications that embed a database use {@link #open} instead.
+     * {@code replication} commits all writes, and decides whether a checkpoint may be signed. If the directory contains
+     * no database, this creates an empty one, which has no block and no ledger id until a proposal creates the ledger
+     * or block 0 is appended.
      *
-     * <p>Close the database before the replication. {@link #close} waits until the replication has completed every
-     * future that {@link Replication#replicate} returned, and there is no time limit. A replication that stops earlier
-     * must therefore complete those futures itself, exceptionally if need be; otherwise closing never ends.
+     * <p>Close the database before the replication. {@link #close} waits, without a timeout, for every future that
+     * {@link Replication#replicate} has returned. A replication that stops first must therefore complete those futures
+     * itself, exceptionally if necessary.
      *
-     * @param replication applies its proposals to this database's {@link #engine}
-     * @throws IOException as {@link #open}
+     * @param replication applies committed proposals to this database's {@link #engine}
+     * @throws IOException in the same cases as {@link #open}
      */
     public static BlockDb openMember(Path directory, Options options, Replication replication) throws IOException {
         return new BlockDb(Components.open(directory, options, BlockDb::recover, appender -> replication));
     }
 
     /**
-     * Opens a database that is written only through its {@link #engine} and that signs no checkpoints. Otherwise as
-     * {@link #openMember(Path, Options, Replication)}.
+     * Opens a cluster member's database without a replication. It can be written only through its {@link #engine}, and
+     * signs no checkpoints. Otherwise it behaves like the result of {@link #openMember(Path, Options, Replication)}.
      *
-     * @throws IOException as {@link #open}
+     * @throws IOException in the same cases as {@link #open}
      */
     public static BlockDb openMember(Path directory, Options options) throws IOException {
         return new BlockDb(Components.open(directory, options, BlockDb::recover, appender -> null));
@@ -136,20 +146,28 @@ public final class BlockDb implements AutoCloseable {
 
     // ---- Writing
 
-    /** Puts a key into table {@code default}. As {@link #write}. */
+    /**
+     * Writes a value under a key in the write-once table {@code default}. {@link #write} describes the result, the
+     * durability and the exceptions.
+     */
     public Commit put(byte[] key, byte[] value) throws IOException {
         return put(TableName.DEFAULT, key, value);
     }
 
-    /** Puts a key. As {@link #write}. */
+    /**
+     * Writes a value under a key. {@link #write} describes the result, the durability and the exceptions.
+     *
+     * @throws DuplicateKeyException if the table is write-once and the key has a different value
+     */
     public Commit put(TableName table, byte[] key, byte[] value) throws IOException {
         checkOpen();
         transactions.awaitUnlocked(List.of(new Operation.Put(table, key, value, 0)));
-        return parts.writePath.put(table, key, value);
+        return components.writePath.put(table, key, value);
     }
 
     /**
-     * Deletes a key of a versioned table. The key then reads as absent; its history remains. As {@link #write}.
+     * Deletes a key from a versioned table. The key then reads as absent, but its history remains. {@link #write}
+     * describes the result, the durability and the other exceptions.
      *
      * @throws RefusedException if the table is write-once, or the key is absent
      */
@@ -158,54 +176,67 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * Writes a batch atomically and returns once it is durable.
+     * Writes a batch atomically, and returns once it is durable, unless {@link Options#walSyncIntervalMillis} defers
+     * the sync. If a transaction has locked one of the batch's keys, the write first waits for up to 10 seconds, and
+     * then proceeds regardless.
      *
-     * @return where the batch is in the ledger. If the same write was already there, the result describes that earlier
-     *     write
-     * @throws IllegalArgumentException if the batch exceeds a limit; nothing was written
+     * @return the batch's location in the ledger. If the batch repeats an earlier write, the result describes that
+     *     write, and {@link Commit#existing} is true
+     * @throws IllegalArgumentException if the batch is empty, exceeds a limit, or writes to a system table; nothing was
+     *     written
      * @throws ConflictException if a condition of the batch does not hold; nothing was written
-     * @throws DuplicateKeyException if a key of a write-once table has another value; nothing was written
-     * @throws RefusedException if another rule refuses the batch; nothing was written
+     * @throws DuplicateKeyException if a key of a write-once table has a different value; nothing was written
+     * @throws RefusedException if the batch is rejected for another {@linkplain RefusedException#reason reason};
+     *     nothing was written
+     * @throws IllegalStateException if this is called inside {@link #transact}, and that transaction has locked one of
+     *     the keys; nothing was written
      * @throws ReadOnlyException if the database accepts no writes; nothing was written
      * @throws io.blockdb.ledger.DiskFullException if the disk is nearly full; nothing was written
-     * @throws OutcomeUnknownException if writing failed and the batch may or may not be in the ledger
-     * @throws IOException if data needed to decide about the batch could not be read; nothing was written
+     * @throws OutcomeUnknownException if writing failed, and the batch may or may not be in the ledger
+     * @throws IOException if the data needed to validate the batch could not be read; nothing was written
      */
     public Commit write(WriteBatch batch) throws IOException {
         checkOpen();
         transactions.awaitUnlocked(batch.operations());
-        return parts.writePath.write(batch);
+        return components.writePath.write(batch);
     }
 
     /**
-     * Begins a transaction: reads and writes that take effect together or not at all. The caller commits or closes it.
-     * {@link #transact} also repeats it after a conflict.
+     * Begins a serializable transaction, which the caller must commit or close. Unlike {@link #transact}, this does not
+     * retry after a conflict.
      */
     public Transaction begin() {
         checkOpen();
         return transactions.begin();
     }
 
-    /** The transactions of this database, with those whose outcome must be known after a lost answer. */
+    /**
+     * Returns the transaction manager. It begins read-only transactions and those whose outcome can be looked up after
+     * a lost response, and it reports locks and statistics.
+     */
     public Transactions transactions() {
         checkOpen();
         return transactions;
     }
 
-    /** This database as a shard of a cluster. Programs that embed a database do not need it. */
+    /**
+     * Returns the interface through which a cluster uses this database as a shard. Applications that embed a database
+     * do not need it.
+     */
     public ShardLedger shard() {
         checkOpen();
         return shard;
     }
 
     /**
-     * Runs a function in a transaction and commits it. If somebody else has changed what the function read, it is run
-     * again with a new transaction. So it must not do anything else that cannot be repeated.
+     * Runs a function in a transaction, and commits the transaction. After a conflict or a deadlock, the function is
+     * run again in a new transaction, for up to 100 attempts. It must therefore have no side effects that are unsafe to
+     * repeat.
      *
-     * @return what the function returned
-     * @throws ConflictException if there was still a conflict after many attempts; nothing was written
+     * @return the function's result in the attempt that committed
+     * @throws ConflictException if the last attempt also ended in a conflict; nothing was written
      * @throws E if the function throws it; nothing was written
-     * @throws IOException and others, as {@link #write}
+     * @throws IOException if a read or the commit fails. The commit can throw any exception of {@link #write}
      */
     public <T extends @Nullable Object, E extends Exception> T transact(TransactionBody<T, E> body)
             throws IOException, E {
@@ -214,22 +245,23 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * The expiry time of an entry that is written now and lives for {@code lifetime}, in microseconds since the Unix
-     * epoch. The lifetime starts at the clock's time or at the newest block's, whichever is later.
+     * Converts a time to live (TTL) to an expiry time, in microseconds since the Unix epoch, for an entry that is
+     * written now. The lifetime starts at the current time or at the newest block's timestamp, whichever is later.
      */
     public long expiryAfter(Duration lifetime) {
         return Math.max(
-                        parts.options.environment().clock().micros(),
-                        parts.state.published().timestamp())
+                        components.options.environment().clock().micros(),
+                        components.state.published().timestamp())
                 + lifetime.toNanos() / 1_000;
     }
 
     /**
      * Writes a batch without waiting for the commit. The future completes with what {@link #write} would return or
-     * throw. This method checks the limits of the batch itself, and blocks only while too many writes are in progress.
+     * throw. Unless a key is locked, this method checks the batch's limits in the calling thread. It blocks only while
+     * too many writes are in progress.
      *
-     * <p>A later batch can overtake this one, if this one waits for a lock or its table is altered meanwhile. Where the
-     * order matters, wait for the future first.
+     * <p>A later batch can overtake this one, if this one waits for a lock or its table is altered in the meantime. If
+     * the order matters, wait for the future before the next write.
      *
      * <p>The future completes in {@link ForkJoinPool#commonPool}, so a dependent action may write again.
      */
@@ -237,48 +269,58 @@ public final class BlockDb implements AutoCloseable {
         return writeAsync(batch, ForkJoinPool.commonPool());
     }
 
-    /** As {@link #writeAsync(WriteBatch)}, but the future completes in the given executor. */
+    /**
+     * Writes a batch without waiting for the commit, like {@link #writeAsync(WriteBatch)}.
+     *
+     * @param answers the executor in which the future completes
+     */
     public CompletableFuture<Commit> writeAsync(WriteBatch batch, Executor answers) throws IOException {
         checkOpen();
         return transactions.writeAsync(batch, answers);
     }
 
     /**
-     * Creates a table. Creating it again with the same properties writes nothing.
+     * Creates a table. This is idempotent: creating it again with the same properties writes nothing.
      *
-     * @param erasable whether values get a salt, which makes it possible to erase them later
-     * @throws RefusedException if the table exists with other properties, or is to be versioned and already has entries
+     * @param erasable whether values are stored with a salt, which {@link #erase} requires
+     * @throws RefusedException if the table exists with different properties, if its name begins with an underscore, or
+     *     if the policy is versioned and the table is {@code default} or already has entries
      */
     public Commit createTable(TableName table, TablePolicy policy, boolean erasable) throws IOException {
         return createTable(table, policy, erasable, "");
     }
 
-    /** As {@link #createTable(TableName, TablePolicy, boolean)}, and records the author. */
+    /**
+     * Creates a table like {@link #createTable(TableName, TablePolicy, boolean)}, and records the author of the change.
+     */
     public Commit createTable(TableName table, TablePolicy policy, boolean erasable, String author) throws IOException {
         return ifOpen().writePath.system(List.of(new Operation.CreateTable(table, policy, erasable)), author);
     }
 
     /**
-     * Sets whether values written to a table from now on get a salt, which makes it possible to erase them later.
+     * Sets whether a table's future values are erasable, that is, stored with the salt that {@link #erase} requires.
+     * Existing values are not affected.
      *
-     * @throws RefusedException if the table does not exist
+     * @throws RefusedException if the table does not exist, or if {@code erasable} is false and the table has a
+     *     {@link Retention#eraseAfter} period
      */
     public Commit alterTable(TableName table, boolean erasable) throws IOException {
         return alterTable(table, erasable, "");
     }
 
-    /** As {@link #alterTable(TableName, boolean)}, and records the author. */
+    /** Alters a table like {@link #alterTable(TableName, boolean)}, and records the author of the change. */
     public Commit alterTable(TableName table, boolean erasable, String author) throws IOException {
         return ifOpen().writePath.system(List.of(new Operation.AlterTable(table, erasable)), author);
     }
 
     /**
-     * Sets what a table requires of the values that are written from now on. Any other value is refused with
-     * {@link RefusedException.Reason#RULE_VIOLATED}. Setting the same rule again writes nothing.
+     * Sets the constraint (rule) that a table's future values must satisfy. A write that violates it is rejected with
+     * {@link RefusedException.Reason#RULE_VIOLATED}. Existing values are not checked. Setting the same constraint again
+     * writes nothing.
      *
-     * @param condition as in {@link Query#where}, such as {@code amount >= 0}; empty for no rule. A comparison must
-     *     hold for every element of an array, and fails if its field is missing
-     * @throws IllegalArgumentException if the condition cannot be read
+     * @param condition a condition in the syntax of {@link Query#where}, such as {@code amount >= 0}; empty to remove
+     *     the constraint. A comparison must hold for every element of an array, and fails if its field is missing
+     * @throws IllegalArgumentException if the condition cannot be parsed
      * @throws RefusedException if the table does not exist
      */
     public Commit setRule(TableName table, String condition, String author) throws IOException {
@@ -286,153 +328,171 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * Sets whether a table that was not created takes writes, as it does at first. If not, they are refused with {@link
-     * RefusedException.Reason#NO_SUCH_TABLE}, also if it has entries. The table {@code default} always takes them.
+     * Sets whether tables accept writes without a prior {@link #createTable}, which a new database allows. If they do
+     * not, such writes are rejected with {@link RefusedException.Reason#NO_SUCH_TABLE}, even if the table already has
+     * entries. The table {@code default} always accepts writes.
      */
     public Commit setImplicitTables(boolean allowed, String author) throws IOException {
         return ifOpen().writePath.define(List.of(new Operation.SetImplicitTables(allowed)), author);
     }
 
     /**
-     * Declares an index, which makes searches for these fields fast. It is built in the background; {@link
-     * #buildIndexes} waits for that. Declaring it again with the same fields writes nothing.
+     * Creates a secondary index, which speeds up queries on the given JSON fields. The index is built in the
+     * background, and {@link #buildIndexes} waits for that. Creating it again with the same fields writes nothing.
      *
-     * @param name 1 to 64 letters, digits, - and _
-     * @param fields such as {@code customer.id, date:desc}
-     * @throws IllegalArgumentException if the name or the fields are not valid
-     * @throws RefusedException if the index exists with other fields, or the table does not exist
+     * @param name 1 to 64 ASCII letters, digits, hyphens and underscores
+     * @param fields 1 to 8 comma-separated fields, such as {@code customer.id, date:desc}
+     * @throws IllegalArgumentException if the name or the fields are invalid
+     * @throws RefusedException if the index exists with a different definition, or the table does not exist
      */
     public Commit createIndex(TableName table, String name, String fields, String author) throws IOException {
         return ifOpen().writePath.define(List.of(new Operation.CreateIndex(table, name, fields, false)), author);
     }
 
     /**
-     * As {@link #createIndex}. From now on a write is refused with {@link RefusedException.Reason#DUPLICATE_VALUE} if
-     * another key has the same values in these fields.
+     * Creates a unique secondary index, with the same arguments as {@link #createIndex}. A later write is rejected with
+     * {@link RefusedException.Reason#DUPLICATE_VALUE} if another key has the same values in these fields.
      *
-     * @throws RefusedException also if the table was ever written to
+     * @throws RefusedException in the same cases as {@link #createIndex}, and if the table has ever been written to
      */
     public Commit createUniqueIndex(TableName table, String name, String fields, String author) throws IOException {
         return ifOpen().writePath.define(List.of(new Operation.CreateIndex(table, name, fields, true)), author);
     }
 
     /**
-     * Deletes an index and its files. The ledger keeps the entries.
+     * Drops a secondary index and deletes its files. The table's entries are not affected.
      *
-     * @throws RefusedException if there is no such index
+     * @throws RefusedException if the index does not exist
      */
     public Commit deleteIndex(TableName table, String name, String author) throws IOException {
         return ifOpen().writePath.system(List.of(new Operation.DeleteIndex(table, name)), author);
     }
 
-    /** The declared indexes, sorted by table and name, and how far each is built. */
+    /** Returns all secondary indexes with their build progress, sorted by table and name. */
     public List<IndexInfo> indexes() throws IOException {
         return ifOpen().fieldIndexes.list();
     }
 
     /**
-     * Returns when all indexes have every entry that was written before this call.
+     * Blocks until every secondary index covers all entries that were written before this call.
      *
-     * @param progress receives the number of entries that an index has passed, and how many there are
+     * @param progress receives the number of ledger entries that the slowest index has processed, and the total number
      */
     public void buildIndexes(CopyProgress progress) throws IOException {
         ifOpen().fieldIndexes.build(progress);
     }
 
-    /** The principals that may use the database over a network, and their credentials. */
+    /**
+     * Returns the interface for managing principals (users and service accounts) and their credentials. They control
+     * access through a server.
+     */
     public Principals principals() {
-        return new Principals(this::view, parts.state, parts.writePath, parts.options.environment());
+        return new Principals(this::view, components.state, components.writePath, components.options.environment());
     }
 
     // ---- Erasing
 
-    /** The retention rules and legal holds, which decide what may be erased, and when. */
+    /**
+     * Returns the interface for managing retention rules and legal holds, which determine when values may be erased.
+     */
     public Retention retention() {
         checkOpen();
-        return new Retention(this::view, parts.writePath, sweeper);
+        return new Retention(this::view, components.writePath, sweeper);
     }
 
     /**
-     * Erases the value of one entry. From now on every read of the value throws {@link ErasedException}, also in older
-     * snapshots, and a write-once key accepts no other value. When this returns, the erasure is recorded and durable.
-     * The bytes of the value and its salt are overwritten shortly afterwards ({@link #awaitErased}). All proofs stay
-     * valid. Erasing a value again writes nothing, even with another reason. In the tables of the Redis protocol, the
-     * revisions that only change the value's expiry are erased with it. {@link #copiesOf} says where the value may
-     * remain.
+     * Erases the value of one entry, and keeps the entry itself, so all proofs stay valid. Afterwards every read of the
+     * value throws {@link ErasedException}, even in older snapshots, and a write-once key accepts no other value.
      *
-     * @param sequence sequence of the entry, as {@link #history} returns it
-     * @param reason why the value is erased, at most 4,096 bytes of UTF-8. It stays in the ledger for good, and a
-     *     reader of the table can test a guess at it. So give the number of a ticket, and no facts
+     * <p>When this method returns, the erasure is recorded durably. The value and its salt are overwritten on disk
+     * shortly afterwards, which {@link #awaitErased} waits for. {@link #copiesOf} lists where copies may remain.
+     *
+     * <p>Erasing a value again writes nothing, even with a different reason. In the tables of the Redis protocol, the
+     * revisions that only changed the value's expiry are erased with it.
+     *
+     * @param sequence the entry's sequence, as returned by {@link #history}
+     * @param reason why the value is erased, at most 4,096 bytes of UTF-8. The reason stays in the ledger permanently,
+     *     and a reader of the table can confirm a guess of it. So give a ticket number, and no sensitive details
      * @param author who erases the value, or an empty string
-     * @throws RefusedException if there is no such entry, if it belongs to another key, if its value has no salt, or if
-     *     a {@link #retention} rule or a hold protects it
+     * @throws RefusedException if the entry does not exist, belongs to another key, or was written while the table was
+     *     not erasable, or if a {@link #retention} rule or a legal hold protects it
      */
     public Commit erase(TableName table, byte[] key, long sequence, String reason, String author) throws IOException {
-        return ifOpen().erasures.erase(this::view, table, key, sequence, some -> shard.erase(some, reason, author));
+        return ifOpen().erasures
+                .erase(this::view, table, key, sequence, sequences -> shard.erase(sequences, reason, author));
     }
 
     /**
-     * Erases the values of all revisions of a key, or of all but the newest, and returns when they are overwritten on
-     * the disk. Each value gets its own erasure, as with {@link #erase}. The memory does not grow with their number.
+     * Erases the values of all revisions of a key, or of all but the newest, and returns once they are overwritten on
+     * disk. Each value gets its own erasure entry, as with {@link #erase}. Memory use does not grow with the number of
+     * revisions.
      *
-     * <p>The call covers the revisions that exist when it begins. Later ones stay, and the result counts them. If one
-     * of the values cannot be erased, none is. Only a crash, or a hold or rule that arrives meanwhile, stops the call
-     * halfway. Repeat it then: it erases what is left, and what was written since.
+     * <p>The call covers the revisions that exist when it begins. Later ones are kept, and counted in
+     * {@link ErasedRevisions#remaining}. If one of the values cannot be erased, none is. Only a crash, or a legal hold
+     * or retention rule that is added during the call, can stop it halfway. In that case, repeat the call: it erases
+     * the remaining values, including those written since.
      *
-     * @param reason as for {@link #erase}
+     * @param reason why the values are erased; see {@link #erase} for the limit and for what to avoid
      * @param author who erases the values, or an empty string
-     * @throws RefusedException if the key has no revision, if a value has no salt, or if a {@link #retention} rule or a
-     *     hold protects one
-     * @throws IOException as {@link #awaitErased}
+     * @throws RefusedException if the key has no revision, if a value was written while the table was not erasable, or
+     *     if a {@link #retention} rule or a legal hold protects a value
+     * @throws IOException if a value could not be overwritten yet; see {@link #awaitErased}
      */
     public ErasedRevisions eraseRevisions(
             TableName table, byte[] key, RevisionScope scope, String reason, String author) throws IOException {
         return new RevisionEraser(engine.state(), this::view, ifOpen().erasures, shard::firstCopyOf, table, key)
-                .erase(Objects.requireNonNull(scope, "scope"), some -> shard.erase(some, reason, author));
+                .erase(Objects.requireNonNull(scope, "scope"), sequences -> shard.erase(sequences, reason, author));
     }
 
     /**
-     * Waits until an erased value is overwritten on the disk.
+     * Blocks until an erased value has been overwritten on disk.
      *
      * @param erasure the result of {@link #erase}
-     * @throws IOException if the value could not be overwritten yet. The database keeps trying, at the latest when it
-     *     is opened again
+     * @throws IOException if the value could not be overwritten yet. The database retries, at the latest when it is
+     *     next opened
      */
     public void awaitErased(Commit erasure) throws IOException {
         ifOpen().erasures.await(erasure);
     }
 
     /**
-     * Lists erasures, ordered by the sequence of the erased entry.
+     * Passes each recorded erasure to a visitor, ordered by the sequence of the erased entry.
      *
-     * @param pendingOnly whether to list only erasures whose value may still be on the disk
+     * @param pendingOnly whether to list only the erasures whose value may still be on disk
      */
     public void erasures(boolean pendingOnly, Erasure.Visitor visitor) throws IOException {
-        parts.erasures.list(view(), pendingOnly, visitor);
+        components.erasures.list(view(), pendingOnly, visitor);
     }
 
     /**
-     * A page of {@link #erasures}. It ends early once its keys and reasons have about 1 MiB.
+     * Returns one page of the list that {@link #erasures} visits. The page ends early once its keys and reasons reach
+     * about 1 MiB.
      *
-     * @param pendingFrom the entries of {@code _erasures} from this sequence on count as pending too
-     * @param from the lowest erased sequence: 0, or {@link ErasurePage#next}
-     * @param countMax at least 1
+     * @param pendingFrom entries of {@code _erasures} with this sequence or a higher one count as pending, even if
+     *     their value is overwritten
+     * @param from the lowest sequence of an erased entry to list: 0 for the first page, and then
+     *     {@link ErasurePage#next}
+     * @param countMax the maximum number of erasures in the page, at least 1
      * @hidden
      */
     @Internal
     public ErasurePage erasurePage(boolean pendingOnly, long pendingFrom, long from, int countMax) throws IOException {
         ReadView view = view();
         view.checkComplete();
-        return parts.erasures.page(view, pendingOnly, pendingFrom, from, countMax);
+        return components.erasures.page(view, pendingOnly, pendingFrom, from, countMax);
     }
 
-    /** Where copies of an entry's value may remain after the value is erased. The entry must be in the ledger. */
+    /**
+     * Returns the locations, such as backups, where copies of an entry's value may remain after it is erased. The entry
+     * must exist.
+     */
     public ErasureCopies copiesOf(long sequence) throws IOException {
         return ifOpen().erasures.copiesOf(view(), sequence, shard.firstCopyOf(sequence));
     }
 
     /**
-     * Deletes the files of {@link ErasureCopies#quarantined} for good and returns their paths. Backups are not touched.
+     * Permanently deletes the quarantined ledger files that {@link ErasureCopies#quarantined} lists, and returns their
+     * paths. Backups are not affected.
      */
     public List<Path> purgeQuarantine() throws IOException {
         return ifOpen().erasures.purgeQuarantine();
@@ -441,99 +501,111 @@ public final class BlockDb implements AutoCloseable {
     // ---- Reading
 
     /**
-     * The value of a key of table {@code default}, or null if the key is absent. As {@link #get(TableName, byte[])}.
+     * Returns the value of a key in the table {@code default}, or null if the key is absent.
+     * {@link #get(TableName, byte[])} describes the exceptions.
      */
     public byte @Nullable [] get(byte[] key) throws IOException {
         return view().get(TableName.DEFAULT, key);
     }
 
     /**
-     * The value of a key, or null if the key is absent: never written, deleted, or expired.
+     * Returns the value of a key, or null if the key is absent: never written, deleted or expired.
      *
      * @throws ErasedException if the value was erased
-     * @throws IndexBehindException if the database was opened read-only and its index is too far behind the ledger
-     * @throws CorruptionException if the data read is damaged
+     * @throws WithheldException if the table is a system table whose values are never returned
+     * @throws IndexBehindException if the database is open read-only, and its index is too far behind the ledger
+     * @throws CorruptionException if the data that is read is corrupt
      */
     public byte @Nullable [] get(TableName table, byte[] key) throws IOException {
         return view().get(table, key);
     }
 
-    /** The newest revision of a key, or null if the key is absent. A key whose value was erased is not absent. */
+    /**
+     * Returns the newest revision of a key, or null if the key was never written, is deleted or has expired. Unlike
+     * {@link #get(TableName, byte[])}, this does not throw for an erased value, but returns a revision in the state
+     * {@link Revision.State#ERASED}.
+     */
     public @Nullable Revision find(TableName table, byte[] key) throws IOException {
         return view().find(table, key);
     }
 
-    /** A cursor over the present keys of a table. The caller closes it. */
+    /**
+     * Returns a cursor (iterator) over a range of a table's keys, without deleted and expired keys. It does not see
+     * later writes. The caller must close it.
+     */
     public Cursor cursor(TableName table, KeyRange range) throws IOException {
         return new Cursor(view().cursor(table, range));
     }
 
-    /** Every revision of a key, newest first, including deletes and expired entries. */
+    /**
+     * Returns all revisions of a key, newest first, including deletes and expired entries. The list is empty if the key
+     * was never written. {@link Snapshot#reversedHistory} reads a long history in pages.
+     */
     public List<Revision> history(TableName table, byte[] key) throws IOException {
         return view().history(table, key);
     }
 
     /**
-     * Moves a read-only database to the present. Later reads see every write that was answered before this call, in
-     * whatever process. Snapshots and open cursors keep what they see. A database that is open for writing is always at
-     * the present, so nothing happens.
+     * Brings a read-only database up to date. Later reads see every write that was acknowledged before this call, by
+     * any process. Existing snapshots and cursors are not affected. On a database that is open for writing, this does
+     * nothing.
      *
-     * @return whether there are new entries
-     * @throws IndexBehindException if the writer has not flushed more than fits into the memory of this process; reads
-     *     keep working, and the next call tries again
-     * @throws CorruptionException if the ledger is damaged after the newest block known here
+     * @return whether new entries became visible
+     * @throws IndexBehindException if the writer's unflushed entries do not fit into this process's memory. Reads keep
+     *     working, and the next call tries again
+     * @throws CorruptionException if the ledger is corrupt after the newest block that this process has read
      */
     public boolean refresh() throws IOException {
         return ifOpen().state.refresh();
     }
 
     /**
-     * Another process that has this database open for writing, such as {@code process 12 on host a}. Null if there is
-     * none, if it is unknown, or if this database is open for writing itself.
+     * Describes the process that has this database open for writing, such as {@code process 12 on host a}. Returns null
+     * if there is none, if it is unknown, or if this instance is itself open for writing.
      */
     public @Nullable String writer() {
-        return parts.options.readOnly() ? parts.directory.writer() : null;
+        return components.options.readOnly() ? components.directory.writer() : null;
     }
 
-    /** A snapshot of the database as it is now. */
+    /** Returns a snapshot of the current state. It holds no resources, and need not be closed. */
     public Snapshot snapshot() {
         checkOpen();
-        return present();
+        return currentSnapshot();
     }
 
     /**
-     * A snapshot of the database as it was after the block of the given height. Entries that have expired by now are
-     * hidden.
+     * Returns a snapshot of the state just after the block with the given height. Entries that have expired by now are
+     * hidden, unless you call {@link Snapshot#withSinceExpired}.
      *
      * @throws IllegalArgumentException if there is no such block
      */
     public Snapshot snapshotAt(long height) throws IOException {
-        return new Snapshot(ifOpen().views.at(height), parts.fieldIndexes);
+        return new Snapshot(ifOpen().views.at(height), components.fieldIndexes);
     }
 
     /**
-     * A snapshot of the database as it was at a time: after the last block whose timestamp is not later. Entries that
-     * have expired by now are hidden.
+     * Returns a snapshot of the state at a point in time: just after the last block whose timestamp is at or before it.
+     * Entries that have expired by now are hidden, unless you call {@link Snapshot#withSinceExpired}.
      *
-     * @param micros in microseconds since the Unix epoch
+     * @param micros the point in time, in microseconds since the Unix epoch
      * @throws IllegalArgumentException if the time is in the future, or before the first block
      */
     public Snapshot snapshotAtTime(long micros) throws IOException {
-        return new Snapshot(ifOpen().views.atTime(micros), parts.fieldIndexes);
+        return new Snapshot(ifOpen().views.atTime(micros), components.fieldIndexes);
     }
 
     /**
-     * A snapshot that contains only the entries with a sequence below {@code entries}. Entries that have expired by now
-     * are hidden.
+     * Returns a snapshot that contains only the entries with a sequence below {@code entries}. Entries that have
+     * expired by now are hidden, unless you call {@link Snapshot#withSinceExpired}.
      *
-     * @throws IllegalArgumentException if the ledger has fewer entries
+     * @throws IllegalArgumentException if {@code entries} is negative, or the ledger has fewer entries
      */
     public Snapshot snapshotAtSequence(long entries) throws IOException {
-        return new Snapshot(ifOpen().views.atSequence(entries), parts.fieldIndexes);
+        return new Snapshot(ifOpen().views.atSequence(entries), components.fieldIndexes);
     }
 
-    private Snapshot present() {
-        return new Snapshot(parts.views.present(), parts.fieldIndexes);
+    private Snapshot currentSnapshot() {
+        return new Snapshot(components.views.present(), components.fieldIndexes);
     }
 
     private ReadView view() {
@@ -541,7 +613,7 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * Describes the block of the given height.
+     * Returns the header data of the block with the given height.
      *
      * @throws IllegalArgumentException if there is no such block
      */
@@ -550,7 +622,7 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * Describes the block that contains an entry.
+     * Returns the header data of the block that contains the entry with the given sequence.
      *
      * @throws IllegalArgumentException if there is no such entry
      */
@@ -559,8 +631,9 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * The author of an entry, as {@link WriteBatch#author} has set it; empty if it has none. A server records the id of
-     * a {@link #principals principal}.
+     * Returns the author of an entry as set by {@link WriteBatch#author}, or an empty string if it has none. A server
+     * records the id of a {@linkplain #principals principal}. {@link io.blockdb.base.Author#parse} extracts the end
+     * user.
      *
      * @throws IllegalArgumentException if there is no such entry
      */
@@ -568,36 +641,40 @@ public final class BlockDb implements AutoCloseable {
         return ifOpen().blocks.author(sequence);
     }
 
-    /** All tables that were created or have entries, and {@code default}, sorted by name. */
+    /** Returns all user tables that were created or have entries, and always {@code default}, sorted by name. */
     public List<TableInfo> tables() throws IOException {
         return view().tables();
     }
 
     /**
-     * Reads the entries of the ledger with a sequence below {@code end}, in order, without using the index. The caller
-     * closes the result.
+     * Returns an iterator over the ledger's entries in sequence order, starting at 0. It reads the ledger directly,
+     * without the index. The caller must close it.
      *
-     * @param end the first sequence to leave out, or 2^63 - 1 for all entries. If the ledger is damaged and {@code end}
-     *     is after the damage, the last step throws
+     * @param end the sequence at which to stop, exclusive; {@link Long#MAX_VALUE} for all entries. If the ledger is
+     *     corrupt before {@code end}, {@link LedgerEntries#next} throws on reaching the corruption
      */
     public LedgerEntries ledgerEntries(long end) throws IOException {
         checkOpen();
-        return LedgerEntries.of(parts.state, end, parts.options.environment().clock());
+        return LedgerEntries.of(
+                components.state, end, components.options.environment().clock());
     }
 
-    /** The deterministic core, for callers that apply their own proposals. */
+    /**
+     * Returns the deterministic state machine, for a replication layer that applies its own proposals. Applications
+     * that embed a database do not need it.
+     */
     public Engine engine() {
         return engine;
     }
 
-    /** Sizes, counts and heights. Reads at most a few MB of the ledger. */
+    /** Returns statistics on the ledger, the index and the disk. This reads at most a few MB of the ledger. */
     public Stats stats() throws IOException {
         return ifOpen().stats();
     }
 
     /**
-     * Packs all full segments of the ledger now, whatever {@link Options#packing} says about the background. Release
-     * 0.4.0 and older ones cannot open the database afterwards. Reads and writes go on.
+     * Compresses (packs) all sealed ledger segments now, in the calling thread, regardless of {@link Options#packing}.
+     * Reads and writes continue in the meantime. Release 0.4.0 and older ones cannot open the database afterwards.
      *
      * @throws ReadOnlyException if the database is open read-only
      */
@@ -605,75 +682,93 @@ public final class BlockDb implements AutoCloseable {
         ifOpen().packer.packAll();
     }
 
-    /** How each kind of background work is doing. In a read-only database none runs, and this shows what waits. */
+    /**
+     * Returns the status of each background task (duty), such as compaction. In a read-only database no task runs, and
+     * the result shows the pending work.
+     */
     public List<DutyStatus> duties() {
         return ifOpen().state.duties().status();
     }
 
-    /** What was found and done when the database was opened, one sentence each. Empty after a clean close. */
+    /**
+     * Returns one sentence for each problem that recovery found or fixed when the database was opened. The list is
+     * empty after a clean shutdown.
+     */
     public List<String> recoveryNotes() {
-        return parts.recoveryNotes;
+        return components.recoveryNotes;
     }
 
     // ---- Signing and proving
 
     /**
-     * Returns a signed checkpoint that covers every write completed before this call. Signs a new one unless the newest
-     * checkpoint already covers them. Blocks that were not signed yet are first read back from the disk and checked, so
-     * this takes long after a large import.
+     * Returns a signed checkpoint that covers every write completed before this call. It signs a new one unless the
+     * newest checkpoint already covers them. Unsigned blocks are first read back from disk and verified, so the call
+     * can be slow after a large import.
      *
-     * <p>If the database is open read-only, this returns the newest checkpoint that was signed.
+     * <p>If the database is open read-only, this returns the newest existing checkpoint, which may not cover all
+     * writes.
      *
-     * @throws CannotSignException if no checkpoint can be signed; the message says why
-     * @throws CorruptionException if a block to be signed is damaged
+     * @throws CannotSignException if no checkpoint can be signed; the message gives the reason
+     * @throws CorruptionException if a block to be signed is corrupt
      */
     public Checkpoint checkpoint() throws IOException {
         return ifOpen().signing.checkpoint();
     }
 
     /**
-     * The newest checkpoint that was signed, or null if there is none. Signs nothing.
+     * Returns the most recently signed checkpoint, or null if none was signed. This never signs a new one.
      *
-     * @throws CannotSignException if the newest checkpoint is unknown, or belongs to another history than this ledger
+     * @throws CannotSignException if the newest checkpoint cannot be determined, or belongs to a history that diverges
+     *     from this ledger
      */
     public @Nullable Checkpoint newestCheckpoint() throws IOException {
         return ifOpen().signing.newest();
     }
 
-    /** The receipt of a key of table {@code default}. As {@link #receipt(TableName, byte[])}. */
+    /**
+     * Returns a receipt (inclusion proof) for the newest entry of a key in the table {@code default}, or null if the
+     * key was never written. See {@link #receipt(TableName, byte[])}.
+     */
     public @Nullable Receipt receipt(byte[] key) throws IOException {
         return receipt(TableName.DEFAULT, key);
     }
 
     /**
-     * The receipt of a key's newest entry, even if that entry is a delete or has expired. Null if the key was never
-     * written. As {@link #receipt(long)}.
+     * Returns a receipt (inclusion proof) for a key's newest entry, even if that entry is a delete or has expired.
+     * Returns null if the key was never written. {@link #receipt(long)} describes signing and the exceptions.
      */
     public @Nullable Receipt receipt(TableName table, byte[] key) throws IOException {
         long sequence = view().newestSequence(table, key);
-        return sequence < 0 ? null : parts.signing.receipt(table, key, sequence, null);
+        return sequence < 0 ? null : components.signing.receipt(table, key, sequence, null);
     }
 
     /**
-     * The receipt of an entry. It proves the entry to anyone who has the ledger's verifier keys. If no signed
-     * checkpoint covers the entry, this signs one.
+     * Returns a receipt (inclusion proof) for an entry, which anyone with the ledger's public keys can check. If no
+     * signed checkpoint covers the entry yet, this signs one. A receipt does not prove that the entry is its key's
+     * newest; {@link #provedTables} does.
      *
      * @throws IllegalArgumentException if there is no such entry
-     * @throws CheckpointPendingException if many blocks must be read back before a checkpoint can be signed. That
-     *     continues in the background
+     * @throws CheckpointPendingException if many blocks must be read back from disk before a checkpoint can be signed.
+     *     That work continues in the background, so retry later
      * @throws CannotSignException if no checkpoint can be signed, for example because the database is open read-only
      */
     public Receipt receipt(long sequence) throws IOException {
         return ifOpen().signing.receipt(sequence);
     }
 
-    /** As {@link #receipt(long)}, under a given checkpoint of this ledger that covers the entry. */
+    /**
+     * Returns a receipt (inclusion proof) for an entry under the given checkpoint. This signs nothing.
+     *
+     * @throws IllegalArgumentException if there is no such entry, or if the checkpoint does not match this ledger or
+     *     does not cover the entry
+     */
     public Receipt receipt(long sequence, Checkpoint covering) throws IOException {
         return ifOpen().signing.receipt(sequence, covering);
     }
 
     /**
-     * Proves that the tree of the first {@code from} blocks is a prefix of the tree of the first {@code to} blocks.
+     * Returns a consistency proof, which shows that the Merkle tree of the first {@code from} blocks is a prefix of the
+     * tree of the first {@code to} blocks.
      *
      * @throws IllegalArgumentException unless 0 &lt;= from &lt;= to, and the ledger has at least {@code to} blocks
      */
@@ -681,82 +776,96 @@ public final class BlockDb implements AutoCloseable {
         return ifOpen().signing.consistency(from, to);
     }
 
-    /** Proofs that a revision is the newest, that a key is absent, or that a list is complete. */
+    /**
+     * Returns the interface for state proofs, which show that a revision is the newest, that a key is absent, or that a
+     * list is complete.
+     */
     public ProvedTables provedTables() {
-        return new ProvedTables(ifOpen().provers, parts.totals, parts.writePath);
+        return new ProvedTables(ifOpen().provers, components.totals, components.writePath);
     }
 
-    /** All signing keys of this ledger, active and retired, oldest first. */
+    /** Returns the public signing keys of this ledger, both active and retired, oldest first. */
     public List<LedgerKey> keys() throws IOException {
         return ifOpen().signing.keys();
     }
 
     /**
-     * Where each stolen one of the {@link #keys} ends, by its id. Such a key never signs again, also after a restore.
+     * Returns the {@link #keys} that were reported as compromised (stolen). The map goes from a key's id to the point
+     * in the ledger up to which its signatures are still trusted. A compromised key never signs again, even after a
+     * restore.
      */
     public Map<String, KeyEnd> stolenKeys() throws IOException {
         return ifOpen().thefts.ends(keys());
     }
 
     /**
-     * Records that a retired key was stolen. Nothing undoes that, but another report can give the key an earlier end.
+     * Records that a retired signing key was compromised (stolen). This cannot be undone, but a later report can move
+     * the end of the key's validity to an earlier block.
      *
-     * @param kept a checkpoint from before the theft, where the key ends; with null it ends at its retirement
-     * @return whether the ledger has the entry. If not, it waits on disk and counts already
-     * @throws IllegalArgumentException if there is no such retired key, or the ledger does not continue the checkpoint
+     * @param kept a checkpoint that was saved before the compromise, at which the key's validity ends; null to end it
+     *     at the key's retirement
+     * @return true if the report is in the ledger; false if it is stored on disk and waits to be appended. It takes
+     *     effect in both cases
+     * @throws IllegalArgumentException if there is no retired key with this id, or the ledger does not extend the
+     *     checkpoint
      */
     public boolean reportStolenKey(String keyId, @Nullable Checkpoint kept, String author) throws IOException {
         return ifOpen().reportStolenKey(keyId, kept, author);
     }
 
-    /** As {@link #rotateKey(String)}, without an author. */
+    /** Rotates the signing key like {@link #rotateKey(String)}, without recording an author. */
     public KeyRotation rotateKey() throws IOException {
         return rotateKey("");
     }
 
     /**
-     * Replaces the signing key: does what {@link #prepareKey} does, unless a key is prepared, and retires the old key.
-     * So it also completes a rotation that was interrupted.
+     * Rotates the signing key: adds a new key as {@link #prepareKey} does, unless one is already prepared, and retires
+     * the old key. Calling this again therefore completes an interrupted rotation.
      *
-     * @throws CannotSignException if the old key cannot sign, or the signer has no new one; nothing was changed
+     * @throws CannotSignException if the old key cannot sign, or the external signer has no new key; nothing was
+     *     changed
      */
     public KeyRotation rotateKey(String author) throws IOException {
         return ifOpen().signing.rotate(author);
     }
 
     /**
-     * Adds the next signing key, and has the old key sign its entry. The old key signs until
-     * {@link #rotateKey(String)}, so verifiers can get the new one first. That is the newest of {@link Options#signer},
-     * or the one in {@link Options#signingKey} if the ledger never had it, or else a generated one. Another call
+     * Adds the next signing key to the ledger, and has the old key sign a checkpoint that covers it. The old key keeps
+     * signing until {@link #rotateKey(String)}, so you can distribute the new public key first. Calling this again
      * returns the same key.
      *
-     * @throws CannotSignException as {@link #rotateKey(String)}
+     * <p>The new key is the newest key of {@link Options#signer}, if that is set. Otherwise it is the key in
+     * {@link Options#signingKey} if the ledger has never used it, or else a generated key.
+     *
+     * @throws CannotSignException if the old key cannot sign, or the external signer has no new key; nothing was
+     *     changed
      */
     public KeyRotation prepareKey(String author) throws IOException {
         return ifOpen().signing.prepare(author);
     }
 
-    /** As {@link #replaceLostKey(String)}, without an author. */
+    /** Replaces a lost signing key like {@link #replaceLostKey(String)}, without recording an author. */
     public KeyRotation replaceLostKey() throws IOException {
         return replaceLostKey("");
     }
 
     /**
-     * Adds a new signing key when no existing key can sign: all private keys are lost, or the newest signed checkpoint
-     * is unknown or belongs to another history. Verifiers do not trust the new key until somebody gives it to them.
+     * Adds a new signing key and retires the old ones, when no existing key can sign. That is the case if all private
+     * keys are lost, or if the newest signed checkpoint cannot be determined or belongs to a divergent history. No old
+     * key vouches for the new one, so you must give it to verifiers yourself.
      *
-     * @throws IllegalArgumentException if a key can still sign; use {@link #rotateKey(String)}
+     * @throws IllegalArgumentException if a key can still sign; use {@link #rotateKey(String)} instead
      */
     public KeyRotation replaceLostKey(String author) throws IOException {
         return ifOpen().signing.replaceLost(author);
     }
 
     /**
-     * Gives a member of a cluster a key of its own, if it has none at hand. The key signs once
-     * {@link #acceptCheckpoint} was given a checkpoint that an older key signed and that covers the key's block, so
-     * that verifiers can follow.
+     * Adds a signing key for this cluster member, unless it already has a usable one. Verifiers need a chain of trust
+     * to the new key. It therefore signs only after {@link #acceptCheckpoint} has received a checkpoint that covers the
+     * key's block and is signed by an older key.
      *
-     * @return height of that block; -1 if this member can sign
+     * @return the height of the block that such a checkpoint must cover; -1 if this member can already sign
      * @throws CannotSignException if no other member can sign that checkpoint; the ledger was not changed
      */
     public long addNodeKey() throws IOException {
@@ -764,28 +873,29 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * Remembers a checkpoint that another member of the cluster signed.
+     * Stores a checkpoint that another cluster member has signed.
      *
-     * @throws CannotSignException if it is not of this ledger, or covers blocks that this database does not have yet
+     * @throws CannotSignException if the checkpoint does not match this ledger, or covers blocks that this replica does
+     *     not have yet
      */
     public void acceptCheckpoint(Checkpoint signed) throws IOException {
         ifOpen().signing.accept(signed);
     }
 
     /**
-     * Signs the blocks that another member of the cluster has signed, after reading them back. The confirmation of a
-     * proof of state is signed too, if this database has computed the same root.
+     * Cosigns another cluster member's checkpoint, after reading its blocks back from disk. If the checkpoint confirms
+     * a state proof, that confirmation is signed too, provided that this replica has computed the same table root.
      *
-     * @throws CannotSignException if this database has other blocks, or cannot sign
+     * @throws CannotSignException if this replica's blocks differ, or it cannot sign
      */
     public Checkpoint cosign(Checkpoint signed) throws IOException {
-        Checkpoint own = ifOpen().provers.cosign(signed);
-        totals.requireTrue(signed); // Only now is it certain that this member has all the blocks.
-        return own;
+        Checkpoint cosigned = ifOpen().provers.cosign(signed);
+        totals.requireTrue(signed); // After cosigning, which ensures that this replica has all the blocks.
+        return cosigned;
     }
 
     /**
-     * Signs the hash of a part of an evidence file, as an extension line of a checkpoint of this ledger.
+     * Signs the hash of part of an evidence file, as an extension line of the given checkpoint of this ledger.
      *
      * @hidden
      */
@@ -797,15 +907,16 @@ public final class BlockDb implements AutoCloseable {
     // ---- Verifying
 
     /**
-     * Verifies the whole ledger from the bytes on disk: every checksum, the digest of every value, the hash of every
-     * entry, every root and the chain. Covers the ledger up to its current head; other threads may write meanwhile.
+     * Verifies the whole database from the bytes on disk: every checksum, value digest, entry hash and Merkle root, and
+     * the hash chain. It covers the ledger up to its current head, and other threads may write in the meantime.
+     * Corruption is reported in the result: check {@link VerifyReport#valid}.
      */
     public VerifyReport verify(VerifyProgress progress) throws IOException {
         return verify(VerifyScope.ALL, progress);
     }
 
     /**
-     * As {@link #verify(VerifyProgress)}, for a part of the database.
+     * Verifies the part of the database that {@code scope} selects. See {@link #verify(VerifyProgress)}.
      *
      * @throws IllegalArgumentException if the scope begins after the newest block
      */
@@ -814,15 +925,16 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * Verifies a database that is not open in this process. Changes nothing, and works even if the database is too
-     * damaged to be opened.
+     * Verifies a database that is not open in this process. This modifies no file, and works even if the database is
+     * too corrupt to be opened. Corruption is reported in the result: check {@link VerifyReport#valid}.
      */
     public static VerifyReport verify(Path directory, Options options, VerifyProgress progress) throws IOException {
         return verify(directory, options, VerifyScope.ALL, progress);
     }
 
     /**
-     * As {@link #verify(Path, Options, VerifyProgress)}, for a part of the database.
+     * Verifies the part that {@code scope} selects of a database that is not open in this process. See
+     * {@link #verify(Path, Options, VerifyProgress)}.
      *
      * @throws IllegalArgumentException if the scope begins after the newest block
      */
@@ -832,36 +944,44 @@ public final class BlockDb implements AutoCloseable {
         return FieldIndexVerifier.verifyClosed(directory, options, recovery::readOnly, scope, progress);
     }
 
-    // ---- Copies
+    // ---- Backup and export
 
     /**
-     * Copies the database into a directory, or updates an earlier backup there. The backup has the state of some moment
-     * during the call; other threads and processes may write meanwhile. Everything that is written is read back and
-     * checked: every block, the chain, the digests of the values. A read-only database signs and records nothing.
+     * Creates a snapshot backup in a directory, or incrementally updates an earlier one. The backup contains the state
+     * at some point during the call, and other threads and processes may write in the meantime. Everything that is
+     * written is read back and verified: every block, the hash chain and the value digests. A read-only database signs
+     * no new checkpoint, and does not add the backup to its list of known backups.
      *
-     * @param directory a directory that is empty, does not exist yet, or holds an earlier backup of this database
-     * @throws BackupRefusedException if the directory holds anything else; nothing was changed
-     * @throws CorruptionException if the database is damaged, or the copy cannot be read back
-     * @throws io.blockdb.ledger.DiskFullException if there is too little space; the next call continues
-     * @throws IOException if a file cannot be read or written; the next call continues
+     * @param directory a directory that is empty, does not exist yet, or contains an earlier backup of this database
+     * @param progress receives the number of bytes processed, and the total number
+     * @throws BackupRefusedException if the directory contains anything else; nothing was changed
+     * @throws CorruptionException if the database is corrupt, or the copy fails verification
+     * @throws io.blockdb.ledger.DiskFullException if there is too little disk space; the next call resumes the backup
+     * @throws IOException if a file cannot be read or written; the next call resumes the backup
      */
     public BackupReport backup(Path directory, BackupOptions how, CopyProgress progress) throws IOException {
         return ifOpen().backup(BlockDb::recover, directory, how, progress);
     }
 
-    /** What a member of a cluster with shards needs for a backup of all of them. */
+    /**
+     * Returns the interface through which a cluster member takes part in backups of all shards. Applications that embed
+     * a database do not need it.
+     */
     public ShardBackups shardBackups() {
-        return new ShardBackups(ifOpen().directory.root(), parts.options, parts.state, parts.signing);
+        return new ShardBackups(ifOpen().directory.root(), components.options, components.state, components.signing);
     }
 
     /**
-     * Writes the part of the ledger that a checkpoint covers to a file that anyone with a verifier key can check
-     * offline. It contains headers, entries, values, keys and the checkpoint. {@link
-     * io.blockdb.proof.ProofExportChecker} checks it.
+     * Exports the blocks that a checkpoint covers, in a format that anyone with a public key can check offline with
+     * {@link io.blockdb.proof.ProofExportChecker}. The export contains the block headers, entries, values, public keys
+     * and the checkpoint.
      *
      * @param checkpoint a checkpoint of this database
-     * @param progress receives the number of blocks written
+     * @param out the destination, which is neither flushed nor closed
+     * @param progress receives the number of blocks written, and the total number
      * @return the number of entries written
+     * @throws CannotSignException if a value was erased after the checkpoint was signed; export a newer checkpoint
+     *     instead
      */
     public long exportProofs(Checkpoint checkpoint, OutputStream out, CopyProgress progress) throws IOException {
         return new ProofExport(ifOpen().state, out, progress).run(checkpoint, keys());
@@ -869,9 +989,10 @@ public final class BlockDb implements AutoCloseable {
 
     // ---- Closing
 
+    /** Returns the database's components, or throws {@link IllegalStateException} if it is closed. */
     private Components ifOpen() {
         checkOpen();
-        return parts;
+        return components;
     }
 
     private void checkOpen() {
@@ -881,16 +1002,16 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * Completes the writes in progress, syncs, and closes the directory. Afterwards no method but this one may be
-     * called.
+     * Completes the writes in progress, syncs the ledger, and releases the directory. Closing again has no effect, but
+     * no other method may be called afterwards.
      *
-     * @throws IOException if the last sync failed, or a file could not be closed
+     * @throws IOException if the final sync failed, or a file could not be closed
      */
     @Override
     public void close() throws IOException {
         if (closed.compareAndSet(false, true)) {
             sweeper.warnAtClose();
-            parts.close();
+            components.close();
         }
     }
 }

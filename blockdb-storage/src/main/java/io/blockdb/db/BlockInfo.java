@@ -8,16 +8,16 @@ import java.time.Instant;
 /**
  * The header data of a block.
  *
- * @param height number of the block, from 0
- * @param hash hash of the block
- * @param previousHash hash of the previous block; zeros for block 0
- * @param firstSequence sequence of the first entry
- * @param entryCount number of entries
- * @param timestamp time of the block, in microseconds since the Unix epoch
+ * @param height the block's position in the ledger, starting at 0
+ * @param hash the hash of the block
+ * @param previousHash the hash of the previous block; all zeros for block 0
+ * @param firstSequence the sequence of the block's first entry
+ * @param entryCount the number of entries in the block
+ * @param timestamp the block's timestamp, in microseconds since the Unix epoch
  */
 public record BlockInfo(
         long height, Hash hash, Hash previousHash, long firstSequence, long entryCount, long timestamp) {
-    /** The {@link #timestamp} as an instant. */
+    /** Returns the {@link #timestamp} as an {@link Instant}. */
     public Instant time() {
         return TimeText.instant(timestamp);
     }

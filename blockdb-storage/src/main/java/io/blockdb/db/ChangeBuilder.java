@@ -15,12 +15,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells what has happened to one record in a period. It takes the revisions up to the end of the period, the newest
- * first, and keeps only a few of them.
+ * Computes one record's {@link RecordChange} for a diff. The caller passes the record's revisions to {@link #add},
+ * newest first and starting at the end of the period, and then calls {@link #end}. Only a bounded number of revisions
+ * is retained.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  *
- * @param <R> the revisions
+ * @param <R> the type of the revisions
  * @hidden
  */
 @Internal
@@ -37,49 +38,55 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
     private long baseSequence = -1;
     private boolean afterErased;
 
-    /** The kind of the last event that is no erasure. */
-    private @Nullable Kind last;
+    /** The kind of the record's newest event other than an erasure; null until one is found. */
+    private @Nullable Kind newestKind;
 
-    /** The revision whose event depends on the next older one. */
+    /**
+     * The revision added last, if it is in the period. Whether its put added or changed the record is known only once
+     * the next older revision arrives.
+     */
     private @Nullable R newer;
 
     private @Nullable R before;
     private @Nullable R after;
     private @Nullable R previous;
 
-    /** A revision whose block and value are read only if they are needed. */
+    /** A revision whose block and value are read only on demand. */
     public interface LazyRevision {
-        /** Its sequence. */
+        /** Returns the revision's sequence. */
         long sequence();
 
-        /** Whether it deletes the key. */
+        /** Returns whether the revision is a delete. */
         boolean isDelete();
 
-        /** When it expires; 0 if never. */
+        /** Returns the expiry time in microseconds since the Unix epoch, or 0 if the revision never expires. */
         long expiresAt();
 
-        /** Whether its value meets the conditions of the query. */
+        /** Returns whether the revision's value satisfies the query's conditions. */
         boolean matches() throws IOException;
 
-        /** Its writing, as an event of a kind. */
+        /** Returns the event of writing this revision, labelled with the given kind. */
         LazyEvent written(Kind kind);
 
-        /** Reads its block and its value. */
+        /** Reads the revision's value, and the height, timestamp and author from its block. */
         Value value() throws IOException;
 
-        /** Its value, to see whether a field has changed; null if it cannot be read. */
+        /** Returns the value's bytes for the changed-field filter, or null if they are unavailable. */
         default byte @Nullable [] bytesToCompare() throws IOException {
             return value().bytes();
         }
     }
 
-    /** An event whose block is read only if it is needed. */
+    /** An event whose timestamp and author are read from its block only on demand. */
     public interface LazyEvent {
-        /** Reads it. */
+        /** Reads the event. */
         Event get() throws IOException;
     }
 
-    /** The two times decide what has expired. */
+    /**
+     * Creates a builder for one record. {@code fromTime} and {@code toTime} are the start and end of the period, in
+     * microseconds since the Unix epoch, and determine which revisions have expired.
+     */
     public ChangeBuilder(DiffQuery query, long fromTime, long toTime) {
         this.query = query;
         this.field = query.changedField().isEmpty() ? null : ChangedField.parse(query.changedField());
@@ -89,45 +96,48 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
     }
 
     /**
-     * Takes the next older revision.
+     * Adds the record's next older revision.
      *
-     * @param inPeriod false if the first moment has it already
-     * @param erasure null unless its value was erased in the period
+     * @param inPeriod false if the revision was written before the period began
+     * @param erasure the event that erased the revision's value during the period; null if there is none
      */
     public void add(R revision, boolean inPeriod, @Nullable LazyEvent erasure) throws IOException {
         if (!reachedStart()) {
-            follow(revision, inPeriod);
+            addRevision(revision, inPeriod);
             newer = inPeriod ? revision : null;
             baseSequence = inPeriod ? -1 : revision.sequence();
         }
         if (erasure != null) {
             afterErased |= after != null && after.sequence() == revision.sequence();
-            note(Kind.ERASED, erasure, null);
+            recordEvent(Kind.ERASED, erasure, null);
         }
     }
 
-    /** Whether older revisions count only if they were erased in the period. */
+    /**
+     * Returns whether a revision from before the period has been added. Still older revisions matter only if they were
+     * erased during the period.
+     */
     public boolean reachedStart() {
         return baseSequence >= 0;
     }
 
-    private void follow(R revision, boolean inPeriod) throws IOException {
+    private void addRevision(R revision, boolean inPeriod) throws IOException {
         long sequence = revision.sequence();
         long expiry = revision.expiresAt();
         boolean present = !revision.isDelete() && (inPeriod || expiry == 0 || expiry > fromTime);
-        // Only a present key can be deleted, whatever the clock of the block says.
+        // A delete proves that the key was still present, even if the delete's timestamp is after the expiry time.
         boolean expired = present
                 && expiry != 0
                 && (newer == null
                         ? expiry <= toTime
                         : !newer.isDelete()
                                 && expiry <= newer.written(Kind.ADDED).get().timestamp());
-        noteNewer(present && !expired ? Kind.CHANGED : Kind.ADDED, revision);
+        recordNewerEvent(present && !expired ? Kind.CHANGED : Kind.ADDED, revision);
         if (!present) {
             return;
         }
         if (expired) {
-            note(Kind.EXPIRED, () -> new Event(Kind.EXPIRED, sequence, expiry, ""), revision);
+            recordEvent(Kind.EXPIRED, () -> new Event(Kind.EXPIRED, sequence, expiry, ""), revision);
         }
         if (newer == null && !expired) {
             after = revision;
@@ -135,22 +145,26 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
             previous = revision;
         }
         before = inPeriod ? null : revision;
-        // Each value is compared, so that the gaps do not depend on their order.
+        // Evaluate every value, even after a match, so that the counts of missing fields do not depend on the order.
         meetsConditions |= !query.where().isBlank() && revision.matches();
     }
 
-    private void noteNewer(Kind ofPut, @Nullable R older) throws IOException {
+    private void recordNewerEvent(Kind kindIfPut, @Nullable R older) throws IOException {
         R revision = newer;
         if (revision != null) {
-            Kind kind = revision.isDelete() ? Kind.DELETED : ofPut;
-            note(kind, revision.written(kind), older);
+            Kind kind = revision.isDelete() ? Kind.DELETED : kindIfPut;
+            recordEvent(kind, revision.written(kind), older);
         }
     }
 
-    /** @param older the revision before the event, if it is known */
-    private void note(Kind kind, LazyEvent event, @Nullable R older) throws IOException {
-        if (last == null && kind != Kind.ERASED) {
-            last = kind;
+    /**
+     * Records an event, and checks it against the query's kinds, authors and changed field.
+     *
+     * @param older the revision before the event; null if there is none, or it is not known
+     */
+    private void recordEvent(Kind kind, LazyEvent event, @Nullable R older) throws IOException {
+        if (newestKind == null && kind != Kind.ERASED) {
+            newestKind = kind;
         }
         if (eventCount++ < RecordChange.EVENTS_MAX) {
             events.add(event);
@@ -161,11 +175,11 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
         if (query.authors().isEmpty()) {
             hasWantedEvent = hasWantedEvent || changesField(kind, older);
         } else {
-            noteAuthor(event.get().author(), kind, older);
+            matchAuthor(event.get().author(), kind, older);
         }
     }
 
-    private void noteAuthor(String author, Kind kind, @Nullable R older) throws IOException {
+    private void matchAuthor(String author, Kind kind, @Nullable R older) throws IOException {
         if (query.authors().stream().anyMatch(Author.parse(author)::matches)) {
             hasWantedEvent = hasWantedEvent || changesField(kind, older);
         } else if (warning == null) {
@@ -181,50 +195,53 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
         if (kind == Kind.ADDED || kind == Kind.ERASED) {
             return false;
         }
-        byte[] lost = older == null ? null : older.bytesToCompare();
+        byte[] olderValue = older == null ? null : older.bytesToCompare();
         return kind == Kind.CHANGED
-                ? field.differs(lost, Objects.requireNonNull(newer).bytesToCompare())
-                : field.isIn(lost);
+                ? field.differs(olderValue, Objects.requireNonNull(newer).bytesToCompare())
+                : field.isIn(olderValue);
     }
 
-    /** Ends the revisions. Returns whether the query lists the record. */
+    /** Finishes the record after its last revision, and returns whether the record matches the query. */
     public boolean end() throws IOException {
-        noteNewer(Kind.ADDED, null);
+        recordNewerEvent(Kind.ADDED, null);
         return hasWantedEvent && meetsConditions;
     }
 
-    /** Whether the record has an event of the query's kinds, authors and field, after {@link #end}. */
+    /**
+     * Returns whether one of the record's events matches the query's kinds, authors and changed field. Valid after
+     * {@link #end}.
+     */
     boolean hasWantedEvent() {
         return hasWantedEvent;
     }
 
     /**
-     * After {@link #end}, a warning if an event of several users or references may be what the query asks for;
-     * otherwise null.
+     * Returns a warning if the author filter skipped an event that is attributed to several users or references, and so
+     * might have matched. Otherwise returns null. Valid after {@link #end}.
      */
     public @Nullable String warning() {
         return meetsConditions ? warning : null;
     }
 
-    /** The net effect, after {@link #end}. */
+    /** Returns the net change to the record over the period. Valid after {@link #end}. */
     public Kind kind() {
-        if (last == null || afterErased) {
+        if (newestKind == null || afterErased) {
             return Kind.ERASED;
         }
-        return after == null ? last : before == null ? Kind.ADDED : Kind.CHANGED;
+        return after == null ? newestKind : before == null ? Kind.ADDED : Kind.CHANGED;
     }
 
-    /** The value at the first moment, or null. */
+    /** Returns the record's revision at the start of the period, or null if the record was absent. */
     public @Nullable R before() {
         return before;
     }
 
-    /** The value at the second moment, or null. */
+    /** Returns the record's revision at the end of the period, or null if the record was absent. */
     public @Nullable R after() {
         return after;
     }
 
-    /** The result, after {@link #end}. */
+    /** Reads the retained events and values, and returns the record's change. Valid after {@link #end}. */
     public RecordChange build(byte[] key) throws IOException {
         List<Event> listed = new ArrayList<>();
         for (int i = events.size() - 1; i >= 0; i--) {

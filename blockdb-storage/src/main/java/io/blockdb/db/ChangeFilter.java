@@ -8,9 +8,10 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the values of changed records with the conditions of a query, and counts the gaps as a search does.
+ * Evaluates a diff query's conditions on the values of changed records. Like a search, it counts the values in which a
+ * field is missing or unreadable (the gaps).
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  *
  * @hidden
  */
@@ -19,13 +20,18 @@ public final class ChangeFilter {
     private final QueryMatcher matcher;
     private long compared;
 
-    /** @param work counts the elements of long values */
+    /**
+     * Creates a filter for the query's conditions.
+     *
+     * @param work receives units of work as the elements of long values are read, so that the caller can bound its
+     *     effort
+     */
     public ChangeFilter(DiffQuery query, IntConsumer work) {
         this.matcher =
                 new QueryMatcher(Query.of(query.table()).where(query.where()).criteria(), work);
     }
 
-    /** Whether a value meets the conditions. Null is one that was erased. */
+    /** Returns whether a value satisfies the conditions. A null value stands for an erased one, and never matches. */
     public boolean matches(byte[] key, byte @Nullable [] value) {
         boolean found = matcher.place(value) != null;
         matcher.recordGaps(key, value, found);
@@ -33,7 +39,8 @@ public final class ChangeFilter {
     }
 
     /**
-     * Ends a record, and returns whether the query lists it. Its gaps count if only the conditions can leave it out.
+     * Finishes one record, and returns whether it matches the query. The record's missing fields are counted only if it
+     * passes all filters other than the conditions.
      */
     public boolean end(ChangeBuilder<?> change) throws IOException {
         boolean listed = change.end();
@@ -41,12 +48,14 @@ public final class ChangeFilter {
         return listed;
     }
 
-    /** Counts the gaps of all values so far, for a caller that ends no records. */
+    /** Counts the missing fields of all values evaluated so far. This is for callers that do not use {@link #end}. */
     public void keepGaps() {
         compared = matcher.settleGaps(true);
     }
 
-    /** Totals that have only the gaps. */
+    /**
+     * Returns totals that contain only the number of evaluated values, and the fields that were missing or unreadable.
+     */
     public DiffTotals gaps() {
         return DiffTotals.NONE.withGaps(
                 compared,

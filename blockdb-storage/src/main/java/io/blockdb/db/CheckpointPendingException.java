@@ -2,7 +2,7 @@ package io.blockdb.db;
 
 import java.io.IOException;
 
-/** The request needs a checkpoint that is still being made in the background. Try again later. */
+/** Thrown if a request needs a checkpoint or proof that is still being prepared in the background. Retry later. */
 public final class CheckpointPendingException extends IOException {
     private static final long serialVersionUID = 1L;
 

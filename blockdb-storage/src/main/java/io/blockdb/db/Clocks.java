@@ -6,42 +6,48 @@ import java.time.InstantSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three times that should agree, and advice if they do not. All are in microseconds since the Unix epoch.
- * docs/operate/clocks.md explains what a wrong clock does to a database.
+ * A reading of three times that should agree, used to diagnose a wrong system clock. All are in microseconds since the
+ * Unix epoch. docs/operate/clocks.md explains the effects of a wrong clock.
  *
- * @param time the time that this process uses
- * @param machine the time of the machine's clock. It differs from {@code time} after a jump that the process does not
- *     follow
- * @param newestBlock the time of the newest block, or 0 if there is none
+ * @param time the current time as this process uses it
+ * @param machine the time of the system clock. It differs from {@code time} while the process ignores a clock jump
+ * @param newestBlock the timestamp of the newest block, or 0 if there is none
  */
 public record Clocks(long time, long machine, long newestBlock) {
-    /** Clocks of two machines may differ by this much, and a clock may be adjusted by this much, without a warning. */
+    /** The largest clock skew or clock adjustment that causes no warning. */
     private static final long DIFFERENCE_MICROS_MAX = 10_000_000;
 
     /**
-     * A longer gap since the newest block suggests that somebody mistyped the year. An archive may well be idle for
-     * months.
+     * The age of the newest block above which the clock's year is suspected to be wrong. The limit is high, because an
+     * archive can be idle for months.
      */
     private static final long PAUSE_MICROS_MAX = 366L * 24 * 60 * 60 * 1_000_000;
 
-    /** Reads the clocks. */
+    /**
+     * Reads the process's time and the system clock, and combines them with the given timestamp of the newest block.
+     */
     public static Clocks now(long newestBlock) {
         Environment.Clock clock = Environment.system().clock();
         long time = clock.micros();
         return new Clocks(time, time + clock.jumpMicros(), newestBlock);
     }
 
-    /** The time that this process uses. */
+    /** Returns the wall clock that this process uses. It ignores a jump of the system clock for 10 minutes. */
     public static InstantSource calendar() {
         return Environment.system().clock()::instant;
     }
 
-    /** A clock that starts at the time of {@link #calendar} and never jumps; for measuring durations. */
+    /**
+     * Returns a monotonic clock for measuring durations. It starts at the time of {@link #calendar}, and never jumps.
+     */
     public static InstantSource steady() {
         return Environment.system().clock().steady();
     }
 
-    /** Describes what is certainly wrong and what to do, or returns null if nothing is. */
+    /**
+     * Returns a message with advice if the system clock has jumped, or the newest block is in the future, by more than
+     * 10 seconds. Otherwise returns null.
+     */
     public @Nullable String problem() {
         long jump = machine - time;
         if (Math.abs(jump) > DIFFERENCE_MICROS_MAX) {
@@ -61,12 +67,15 @@ public record Clocks(long time, long machine, long newestBlock) {
         return null;
     }
 
-    /** Whether the newest block is so old that the clock may be ahead. */
+    /** Returns whether the newest block is more than 366 days old, which suggests that the clock is ahead. */
     public boolean isLongPause() {
         return newestBlock > 0 && time - newestBlock > PAUSE_MICROS_MAX;
     }
 
-    /** The clock's time and the newest block's time, as text that continues "the clock:". */
+    /**
+     * Describes the current time, the newest block's timestamp and their difference. The result is a clause that
+     * continues a message about the clock: "it says …, and the newest block is from …".
+     */
     public String difference() {
         return "it says " + MessageTimeFormat.instant(time) + ", and the newest block is from "
                 + MessageTimeFormat.instant(newestBlock) + ", " + MessageTimeFormat.length(newestBlock - time)

@@ -6,17 +6,19 @@ import io.blockdb.base.TimeText;
 import java.time.Instant;
 
 /**
- * Where a batch is in the ledger.
+ * The result of a write: the location of its batch in the ledger.
  *
- * @param sequence sequence of the batch's first entry. The others follow without a gap, in the order of the operations
- * @param entries number of entries of the batch, without the entry of its request id
- * @param height height of the block
- * @param blockHash hash of the block
- * @param timestamp time of the block, in microseconds since the Unix epoch
- * @param existing whether the same write was already in the ledger, so that nothing was added
+ * @param sequence the sequence of the batch's first entry. The other entries follow consecutively, in the order of the
+ *     operations
+ * @param entries the number of entries in the batch, not counting the entry that stores its request id
+ * @param height the height of the block that contains the batch
+ * @param blockHash the hash of that block
+ * @param timestamp the timestamp of that block, in microseconds since the Unix epoch
+ * @param existing true if the batch repeated an earlier write, so that nothing was added. The other components then
+ *     describe the earlier write
  */
 public record Commit(long sequence, int entries, long height, Hash blockHash, long timestamp, boolean existing) {
-    /** The {@link #timestamp} as an instant. */
+    /** Returns the {@link #timestamp} as an {@link Instant}. */
     public Instant time() {
         return TimeText.instant(timestamp);
     }

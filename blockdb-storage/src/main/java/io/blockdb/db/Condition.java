@@ -4,41 +4,50 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
 
 /**
- * What must be true for a batch to be written. Conditions are checked where the batch is decided, so nothing comes
- * between the check and the write. They leave no trace in the ledger. They see a key as {@link BlockDb#find} does: a
- * deleted or expired key is absent, and a key whose value was erased is not. An erasure is a change of its key.
+ * A precondition of a batch, for optimistic concurrency control (compare-and-set). Conditions are checked atomically
+ * with the write, and are not stored in the ledger. {@link WriteBatch#expect(TableName, byte[], long)} and related
+ * methods add them.
+ *
+ * <p>A condition sees a key as {@link BlockDb#find} does: a deleted or expired key is absent, and a key whose value was
+ * erased is present. An erasure counts as a change to its key.
  */
 public sealed interface Condition {
-    /** The table that the condition is about. Not a system table, unless the condition {@link #isOnRights}. */
+    /**
+     * Returns the table that the condition refers to. Only a {@linkplain #isOnRights permission condition} may refer to
+     * a system table.
+     */
     TableName table();
 
-    /** Whether this is a condition of {@link Principals#basis}. A few of them do not count against a batch's limits. */
+    /**
+     * Returns whether this is a condition on the author's permissions or credential, as returned by
+     * {@link Principals#basis}. Up to 102 of these are exempt from a batch's limits.
+     */
     default boolean isOnRights() {
         return this instanceof Unchanged
                 && (table().equals(SystemTables.PRINCIPALS) || table().equals(SystemTables.CREDENTIALS));
     }
 
-    /** A condition about one key. */
+    /** A condition on a single key. */
     sealed interface OfKey extends Condition {
-        /** The key. */
+        /** Returns the key that the condition refers to. The array is not copied. */
         byte[] key();
     }
 
     /**
-     * The key is present, and its newest revision has this sequence. Once the value of that revision is erased, the
-     * sequence must be {@link Revision#erasureSequence that of the erasure}.
+     * Requires that the key is present, and that its newest revision has the given sequence. If that revision's value
+     * was erased, {@code sequence} must be {@linkplain Revision#erasureSequence the erasure's sequence} instead.
      */
     record Unchanged(TableName table, byte[] key, long sequence) implements OfKey {}
 
-    /** The key is absent. */
+    /** Requires that the key is absent: never written, deleted or expired. */
     record Absent(TableName table, byte[] key) implements OfKey {}
 
     /**
-     * No key of a range has changed since a snapshot was read.
+     * Requires that no key in a range has been written, deleted or erased, or has expired, since a snapshot was taken.
      *
-     * @param entries number of entries that the snapshot contained. No key of the range has an entry or an
-     *     erasure with this sequence or a higher one
-     * @param timeMicros when the snapshot was taken, in microseconds since the Unix epoch. No key of the range has
+     * @param entries the number of entries in the snapshot. No key in the range may have an entry or an erasure with
+     *     this sequence or a higher one
+     * @param timeMicros when the snapshot was taken, in microseconds since the Unix epoch. No key in the range may have
      *     expired since then
      */
     record RangeUnchanged(TableName table, KeyRange range, long entries, long timeMicros) implements Condition {}

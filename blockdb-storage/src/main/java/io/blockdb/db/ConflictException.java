@@ -4,8 +4,8 @@ import io.blockdb.base.KeyText;
 import java.util.List;
 
 /**
- * A condition of a batch does not hold, usually because somebody else has changed the key. Nothing was written. Read
- * the key again before you repeat the write.
+ * Thrown if a condition of a batch or transaction does not hold, usually because another writer has changed a key since
+ * it was read. Nothing was written. Read the key again before you retry the write.
  */
 public final class ConflictException extends RefusedException {
     private static final long serialVersionUID = 1L;
@@ -15,11 +15,11 @@ public final class ConflictException extends RefusedException {
     private final long sequence;
 
     /**
-     * Creates the refusal.
+     * Creates the exception for a failed condition.
      *
      * @param condition the condition that does not hold
-     * @param key the key that somebody else has changed
-     * @param sequence the sequence of the key's newest revision, or -1 if the key is absent
+     * @param key the key that has changed
+     * @param sequence the sequence of the key's newest revision or of its erasure; -1 if the key is absent
      */
     public ConflictException(Condition condition, byte[] key, long sequence) {
         super(Reason.CONDITION_FAILED, List.of(), message(condition, key, sequence));
@@ -28,17 +28,20 @@ public final class ConflictException extends RefusedException {
         this.sequence = sequence;
     }
 
-    /** The condition that does not hold. If there are several, the first. */
+    /** Returns the condition that does not hold. If several fail, this is the first. */
     public Condition condition() {
         return condition;
     }
 
-    /** The key that somebody else has changed. It belongs to the condition's table. Not a copy. */
+    /** Returns the key that has changed, which belongs to the condition's table. The array is not copied. */
     public byte[] key() {
         return key;
     }
 
-    /** The sequence of the key's newest revision, or that of its erasure if it was erased; -1 if the key is absent. */
+    /**
+     * Returns the sequence of the key's newest revision, or the erasure's sequence if that revision was erased. Returns
+     * -1 if the key is absent.
+     */
     public long sequence() {
         return sequence;
     }

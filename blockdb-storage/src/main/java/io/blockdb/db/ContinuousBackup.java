@@ -31,13 +31,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes, checks and restores a backup that grows in a bucket. An instance writes. Several may write the same ledgers
- * to one bucket, as an old and a new leader do.
+ * The entry point to the continuous backup, which uploads new blocks to a bucket. An instance is a writer, and the
+ * static methods inspect, verify and restore a backup. Several writers may upload the same ledgers to one bucket, as an
+ * old and a new leader do.
  *
- * <p>A {@link BackupRefusedException} says that the bucket cannot take this backup, or fails a check. After any other
- * failure, call again.
+ * <p>A {@link BackupRefusedException} means that the bucket cannot be used for this backup, or fails verification.
+ * After any other failure, retry the call.
  *
- * <p>Threading: one thread at a time, and a second one for {@link #maintenance}.
+ * <p>Threading: one thread at a time uploads, and a second one may run {@link #maintenance}.
  *
  * @hidden
  */
@@ -50,22 +51,29 @@ public final class ContinuousBackup {
     private final BucketBreakList breaks;
 
     /**
-     * Sends nothing yet.
+     * Creates a writer for an unencrypted backup of an embedded database. This sends no request.
      *
-     * @param lock how long nobody can delete a new object, unless it has erasable values; or zero
-     * @param shards one for each ledger
+     * @param lock the object lock period, during which nobody can delete a new object; zero for no lock. Objects with
+     *     erasable values are never locked
+     * @param shards the source of each ledger, in shard order
      */
     public ContinuousBackup(Bucket bucket, Duration lock, List<BackupShard> shards, BackupSource.Cuts cuts) {
         this(bucket, BucketPolicy.of(lock), () -> "an embedded database", shards, cuts);
     }
 
-    /** Likewise, for a writer that has a name of its own. */
+    /**
+     * Creates a writer for an unencrypted backup, with an explicit policy. {@code host} identifies the process that
+     * writes. This sends no request.
+     */
     public ContinuousBackup(
             Bucket bucket, BucketPolicy policy, BackupHost host, List<BackupShard> shards, BackupSource.Cuts cuts) {
         this(bucket, BackupEncryption.NONE, policy, host, shards, cuts);
     }
 
-    /** Likewise, for a backup that may be encrypted. */
+    /**
+     * Creates a writer that encrypts with {@code keys}, unless they are {@link BackupEncryption#NONE}. This sends no
+     * request.
+     */
     public ContinuousBackup(
             Bucket bucket,
             BackupEncryption keys,
@@ -83,47 +91,56 @@ public final class ContinuousBackup {
     }
 
     /**
-     * Packs, repairs and erases beside {@link #copy}. It does nothing before the first copy, or after {@link #forget}.
+     * Returns the maintenance tasks that run alongside {@link #copy}: packing, repair and erasure. They do nothing
+     * before the first copy, or after {@link #forget} until the writer has reread the bucket.
      */
     public BucketMaintenance maintenance() {
         return maintenance;
     }
 
-    /** Takes or renews the lease, and looks for the newest restore point, when these are due. */
+    /**
+     * Acquires or renews the writer lease, and checks whether another writer has added a restore point. Each is done
+     * only when it is due.
+     */
     public void watch() throws IOException {
         writer.watch();
     }
 
-    /** Renews the lease if this writer holds it. Any thread may call it, so that the lease outlasts a slow upload. */
+    /**
+     * Renews the writer lease if this writer holds it. Any thread may call this, so that the lease does not expire
+     * during a slow upload.
+     */
     public void keepLease() throws IOException {
         writer.keepLease();
     }
 
-    /** As {@link #isIn}. */
+    /** Returns whether this writer's bucket contains a continuous backup. */
     public boolean exists() throws IOException {
         return destination.isBackup();
     }
 
-    /** Throws if this writer could not read the newest objects, because its key is missing or wrong. Writes nothing. */
+    /** Throws if the encryption key for the backup's newest objects is missing or wrong. This writes nothing. */
     public void requireKey() throws IOException {
         writer.requireKey();
     }
 
-    /** Lets another writer begin at once. */
+    /** Releases the writer lease, so that another writer can start without waiting for it to expire. */
     public void release() throws IOException {
         writer.release();
     }
 
     /**
-     * Takes a cut, and copies what the bucket lacks of it. If nothing is new, it does only what {@link #watch} does.
+     * Takes a cross-shard snapshot, uploads its blocks that the bucket lacks, and writes a restore point. If nothing is
+     * new, this only does the work of {@link #watch}.
      *
-     * @return whether the cut can be restored. If not, a value was erased after it, and a later cut is needed
+     * @return whether the snapshot can be restored. False means that one of its values was erased after the snapshot
+     *     was taken, so another call is needed
      */
     public boolean copy() throws IOException {
         return writer.copy();
     }
 
-    /** Removes from the bucket the values whose erasures {@link #copy} has copied. */
+    /** Removes erased values from the bucket, for all erasures that {@link #copy} has uploaded. */
     public void erase() throws IOException {
         boolean more = true;
         while (more) {
@@ -131,90 +148,109 @@ public final class ContinuousBackup {
         }
     }
 
-    /** Copies the new time stamps of a server's data directory. Call it only after {@link #copy} has succeeded. */
+    /**
+     * Uploads the new time stamps from a server's data directory, with its lists of members and of former backups. Call
+     * this only after {@link #copy} has succeeded.
+     */
     public void copyStamps(Bucket dataDirectory) throws IOException {
         maintenance.copyFiles(dataDirectory);
     }
 
     /**
-     * Adds backup copies to the bucket's list, and returns that list. Call it only after {@link #copy} has succeeded.
+     * Merges the known snapshot backups into the bucket's list of them, and returns the merged list. Call this only
+     * after {@link #copy} has succeeded.
      */
     public CopyList mergeCopies(CopyList known) throws IOException {
         return copies.merge(known);
     }
 
-    /** Adds breaks to the bucket's list. Call it only after {@link #copy} has succeeded. */
+    /** Adds recording gaps (breaks) to the bucket's list of them. Call this only after {@link #copy} has succeeded. */
     public void addBreaks(BreakList known) throws IOException {
         breaks.add(known);
     }
 
     /**
-     * By shard: how many blocks the newest restore point of this writer has. Empty if that is not known. Never waits.
+     * Returns each shard's block count at this writer's newest restore point, or an empty list if that is unknown.
+     * Never blocks.
      */
     public List<Long> restorableBlocks() {
         return writer.restorableBlocks();
     }
 
-    /** How many values {@link #erase} has yet to remove. */
+    /** Returns the number of erased values that {@link #erase} has yet to remove from the bucket. */
     public long erasuresLeft() {
         return writer.erasuresLeft();
     }
 
-    /** Makes the next {@link #copy} read where the bucket ends, because another writer may have been at work. */
+    /**
+     * Invalidates the cached state of the bucket and the lease, because another writer may have been active. The next
+     * {@link #copy} rereads where the backup ends.
+     */
     public void forget() {
         writer.forget();
     }
 
-    /** Reads how far another writer is, for {@link #erasedBelow}. Writes nothing. */
+    /**
+     * Updates {@link #erasedBelow} from the newest restore point, while another process is the writer. This writes
+     * nothing.
+     */
     public void follow() throws IOException {
         writer.follow();
     }
 
-    /** By shard: the erasures with a smaller sequence have reached the bucket. Empty if nothing is known. */
+    /**
+     * Returns for each shard the sequence below which all erasures have been carried out in the bucket, or an empty
+     * list if that is unknown.
+     */
     public List<Long> erasedBelow() {
         return writer.erasedBelow();
     }
 
-    /** Reads where a restore would end. Writes nothing. */
+    /** Reads the point at which a restore from the bucket would end. This writes nothing. */
     public static BackupEnd endOf(Bucket bucket, BackupEncryption keys) throws IOException {
         return BucketEndReader.read(BucketObjects.forWriting(bucket, keys));
     }
 
     /**
-     * Reads what a database and its backup each have after their last common blocks. Writes nothing.
+     * Compares a database with its backup, and returns what each contains after their last common blocks. This writes
+     * nothing.
      *
-     * @param ledgers some or all of those in the backup
-     * @param principals those of the database
+     * @param ledgers the database's ledgers to compare: some or all of those in the backup
+     * @param principals the database's principals
      */
     public static BackupDifference difference(
             Bucket bucket, BackupEncryption keys, List<ComparedLedger> ledgers, List<Principal> principals) {
         return new BucketComparison(BucketObjects.forWriting(bucket, keys), ledgers, principals).run();
     }
 
-    /** Whether a bucket has a continuous backup. */
+    /** Returns whether a bucket contains a continuous backup. */
     public static boolean isIn(Bucket bucket) throws IOException {
         return BucketObjects.forWriting(bucket, BackupEncryption.NONE).isBackup();
     }
 
     /**
-     * Reads and checks the whole backup.
+     * Reads and verifies a whole unencrypted backup.
      *
-     * @param trusted a verifier for each ledger; or none, to trust the keys that the ledgers name
-     * @param progress counts uploads
+     * @param trusted a verifier for each ledger; empty to trust the keys that the ledgers themselves contain
+     * @param progress receives the number of uploads verified, and the total number
      */
     public static BucketReport verify(Bucket bucket, List<CheckpointVerifier> trusted, CopyProgress progress)
             throws IOException {
         return verify(bucket, trusted, progress, note -> {});
     }
 
-    /** @param notes gets a message when the bucket is unavailable, and the check waits for it */
+    /**
+     * Reads and verifies a whole unencrypted backup, and reports outages of the bucket.
+     *
+     * @param notes receives a message when the bucket is unavailable and the verification waits for it
+     */
     public static BucketReport verify(
             Bucket bucket, List<CheckpointVerifier> trusted, CopyProgress progress, Consumer<String> notes)
             throws IOException {
         return verify(bucket, BackupEncryption.NONE, trusted, progress, notes);
     }
 
-    /** Likewise, for a backup that may be encrypted. */
+    /** Reads and verifies a whole backup, and decrypts it with {@code keys} if it is encrypted. */
     public static BucketReport verify(
             Bucket bucket,
             BackupEncryption keys,
@@ -231,12 +267,14 @@ public final class ContinuousBackup {
     }
 
     /**
-     * Checks the backup as {@link #verify} does, and creates a data directory from it. With a height or a time, the
-     * directory is read-only if it lacks blocks of the backup. It still gets their erasures, holds, longer periods,
-     * revoked rights and retired keys.
+     * Verifies an unencrypted backup as {@link #verify} does, and creates a data directory from it.
      *
-     * @param height of the last block to restore, or null. Not with shards
-     * @param time no later block is restored, or null; in microseconds since the Unix epoch
+     * <p>A height or a time selects a point-in-time restore. If that omits blocks of the backup, the directory is
+     * read-only. It still receives the erasures, legal holds, longer retention periods, permission revocations and key
+     * retirements of the omitted blocks.
+     *
+     * @param height the height of the last block to restore; null for no limit. Not supported with shards
+     * @param time the latest block timestamp to restore, in microseconds since the Unix epoch; null for no limit
      */
     public static BucketReport restore(
             Bucket bucket,
@@ -252,7 +290,11 @@ public final class ContinuousBackup {
                 .report();
     }
 
-    /** @param notes gets a message when the bucket is unavailable, and the restore waits for it */
+    /**
+     * Verifies an unencrypted backup, and creates a data directory from the part that {@code request} selects.
+     *
+     * @param notes receives a message when the bucket is unavailable and the restore waits for it
+     */
     public static RestoreResult restore(
             Bucket bucket,
             Path directory,
@@ -264,7 +306,10 @@ public final class ContinuousBackup {
         return restore(bucket, BackupEncryption.NONE, directory, options, request, progress, notes);
     }
 
-    /** Likewise, for a backup that may be encrypted. */
+    /**
+     * Verifies a backup, and creates a data directory from the part that {@code request} selects. An encrypted backup
+     * is decrypted with {@code keys}.
+     */
     public static RestoreResult restore(
             Bucket bucket,
             BackupEncryption keys,

@@ -1,13 +1,16 @@
 package io.blockdb.db;
 
-/** Receives the progress of copying or checking a ledger. Called now and then by the thread that does the work. */
+/**
+ * A listener for the progress of a long operation, such as a backup, a restore or an index build. The thread that does
+ * the work calls it periodically.
+ */
 @FunctionalInterface
 public interface CopyProgress {
     /**
-     * Reports progress.
+     * Reports progress. The unit is bytes, unless the method that takes this listener names another one.
      *
-     * @param bytesDone bytes done so far
-     * @param bytesTotal bytes in total; 0 if that is not known
+     * @param bytesDone the amount of work completed so far
+     * @param bytesTotal the total amount of work; 0 if it is unknown
      */
     void done(long bytesDone, long bytesTotal);
 }

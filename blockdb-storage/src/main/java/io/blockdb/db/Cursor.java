@@ -5,13 +5,18 @@ import java.io.Closeable;
 import java.io.IOException;
 
 /**
- * Iterates over the present keys of a table, in the order of their unsigned bytes. Each key comes with its newest
- * revision. Deleted and expired keys are skipped; keys with an erased value are not. Later writes do not show.
+ * An iterator over a range of a table's keys, in unsigned lexicographic byte order. Each key comes with its newest
+ * revision. Deleted and expired keys are skipped, but keys with an erased value are not. The cursor reads a snapshot,
+ * so it does not see later writes.
  *
- * <p>A new cursor is before the first key. {@code while (cursor.next()) { … }} iterates forward, {@code for (boolean
- * valid = cursor.last(); valid; valid = cursor.previous())} backward.
+ * <p>A new cursor is not positioned at any key. {@code while (cursor.next()) { … }} iterates forwards, and {@code for
+ * (boolean valid = cursor.last(); valid; valid = cursor.previous())} backwards. After the cursor has moved past either
+ * end, only {@link #first}, {@link #last} and {@link #seek} make it valid again. The methods that read the current
+ * entry throw {@link IllegalStateException} unless the cursor is {@link #valid}.
  *
- * <p>An open cursor keeps files open. Threading: one thread at a time.
+ * <p>Close every cursor, because it keeps files open.
+ *
+ * <p>Threading: not thread-safe.
  */
 public final class Cursor implements Closeable {
     private final KeyCursor keys;
@@ -20,53 +25,59 @@ public final class Cursor implements Closeable {
         this.keys = keys;
     }
 
-    /** Whether the cursor is at a key. */
+    /** Returns whether the cursor is positioned at a key. */
     public boolean valid() {
         return keys.valid();
     }
 
-    /** Moves to the first key of the range. Returns {@link #valid}. */
+    /** Moves to the first key in the range. Returns false if there is none. */
     public boolean first() throws IOException {
         return keys.first();
     }
 
-    /** Moves to the last key of the range. Returns {@link #valid}. */
+    /** Moves to the last key in the range. Returns false if there is none. */
     public boolean last() throws IOException {
         return keys.last();
     }
 
-    /** Moves to the first key of the range that is not less than {@code target}. Returns {@link #valid}. */
+    /**
+     * Moves to the first key in the range that is greater than or equal to {@code target}. Returns false if there is
+     * none.
+     */
     public boolean seek(byte[] target) throws IOException {
         return keys.seek(target);
     }
 
-    /** Moves to the next key, or to the first key if the cursor is new. Returns {@link #valid}. */
+    /** Moves to the next key, or to the first key if the cursor is new. Returns false if there is none. */
     public boolean next() throws IOException {
         return keys.next();
     }
 
-    /** Moves to the previous key, or to the last key if the cursor is new. Returns {@link #valid}. */
+    /** Moves to the previous key, or to the last key if the cursor is new. Returns false if there is none. */
     public boolean previous() throws IOException {
         return keys.previous();
     }
 
-    /** The key. Requires {@link #valid}. Returns a copy. */
+    /** Returns a copy of the current key. The cursor must be {@link #valid}. */
     public byte[] key() {
         return keys.key();
     }
 
-    /** Sequence of the key's newest entry. Requires {@link #valid}. */
+    /** Returns the sequence of the current key's newest entry. The cursor must be {@link #valid}. */
     public long sequence() {
         return keys.sequence();
     }
 
-    /** As {@link Revision#expiresAt}, without reading the value. Requires {@link #valid}. */
+    /**
+     * Returns the current entry's expiry time in microseconds since the Unix epoch, or 0 if it never expires. This does
+     * not read the value. The cursor must be {@link #valid}.
+     */
     public long expiresAt() {
         return keys.expiresAt();
     }
 
     /**
-     * The value. Requires {@link #valid}.
+     * Returns the current key's value. The cursor must be {@link #valid}.
      *
      * @throws ErasedException if the value was erased
      */
@@ -74,7 +85,10 @@ public final class Cursor implements Closeable {
         return keys.value();
     }
 
-    /** The key's newest revision. Requires {@link #valid}. */
+    /**
+     * Returns the current key's newest revision. Unlike {@link #value}, this does not throw for an erased value. The
+     * cursor must be {@link #valid}.
+     */
     public Revision revision() throws IOException {
         return keys.revision();
     }

@@ -2,7 +2,10 @@ package io.blockdb.db;
 
 import java.io.IOException;
 
-/** This process or another one has the directory open. The message names it. */
+/**
+ * Thrown if the data directory is locked, because this process or another one has it open. The message identifies that
+ * process if it is known.
+ */
 public final class DatabaseInUseException extends IOException {
     private static final long serialVersionUID = 1L;
 

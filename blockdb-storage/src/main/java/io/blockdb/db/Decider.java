@@ -5,27 +5,28 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Decides the batches of one proposal, in order. The engine writes what it accepts.
+ * Accepts or rejects the batches of one proposal, in order. The engine then appends the entries of the accepted batches
+ * as one block.
  *
  * @hidden
  */
 @Internal
 public interface Decider {
-    /** The result for one operation. */
+    /** The result of validating one operation: it either adds an entry, or repeats an existing one. */
     sealed interface Finding {
-        /** The operation adds an entry. */
+        /** The operation adds the given entry. */
         record Adds(Planned entry) implements Finding {}
 
-        /** An existing entry matches the operation. */
+        /** The operation repeats the existing entry with this sequence, and adds nothing. */
         record Stands(long sequence) implements Finding {}
     }
 
-    /** Decides a batch. Later batches see the entries that it adds. */
+    /** Accepts or rejects a batch. Later batches of the proposal see the entries that an accepted batch adds. */
     Decision decide(Batch batch) throws IOException;
 
-    /** The tables that the accepted batches have created or changed so far. */
+    /** Returns the tables that the batches accepted so far have created or altered. */
     List<TableInfo> tablesChanged();
 
-    /** The level of the rules after the batches so far. */
+    /** Returns the ledger's feature version after the batches accepted so far. */
     int level();
 }

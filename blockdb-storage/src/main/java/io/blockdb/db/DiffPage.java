@@ -5,14 +5,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page of the changes between two moments. The work for a page is limited, so it may be short or empty and still have
- * a next one.
+ * One page of the changes between two snapshots, as returned by {@link Snapshot#diff(Snapshot, DiffQuery)}. The work
+ * per page is bounded, so a page may be short or empty although more changes follow. Continue until {@code next} is
+ * null.
  *
- * @param changes in the order of their keys; none if totals were asked for
- * @param totals of this page, if they were asked for. It always has the {@linkplain DiffTotals#gaps gaps}. Those of a
- *     list may also count records of the next page
- * @param next for {@link DiffQuery#after}; null if this is the last page
- * @param examined how many entries of the ledger and the index were read
+ * @param changes the changed records, in key order; empty if the query requests only totals
+ * @param totals the counts and sums for this page, if the query requests them. They always include the
+ *     {@linkplain DiffTotals#gaps missing and unreadable fields}. If records are listed, those field counts may also
+ *     include records of the next page
+ * @param next the position to pass to {@link DiffQuery#after} for the next page; null if this is the last page
+ * @param examined the number of ledger and index entries that were read for this page
  */
 public record DiffPage(List<RecordChange> changes, DiffTotals totals, byte @Nullable [] next, long examined) {
     @Override

@@ -10,48 +10,50 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The numbers and sums of changed records.
+ * The counts and sums of the changed records in a diff.
  *
- * @param counts how many records there are of each {@link RecordChange#kind}, in the order of the constants
- * @param sums one for each field that was asked for
- * @param currencies the first five of the alphabet that the added values name. With several, a sum may have added euros
- *     to dollars
- * @param compared how many values were compared with the conditions: all that the records with a wanted event had in
- *     the period. It is -1 if a server or a member of an older release does not report its gaps
- * @param gaps the fields of the conditions that could not be read in some of these values, so that records may be
- *     missing
+ * @param counts the number of records with each {@link RecordChange#kind}, in the order of the enum's constants
+ * @param sums one sum for each requested field
+ * @param currencies the currencies that the summed values name, limited to the alphabetically first five. If there are
+ *     several, a sum may mix currencies
+ * @param compared the number of values that were tested against the conditions: all values during the period of the
+ *     records that pass the other filters. It is -1 if a server or member of an older release does not report
+ *     {@code gaps}
+ * @param gaps the fields in the conditions that were missing or unreadable in some of those values, so that matching
+ *     records may have been skipped
  */
 public record DiffTotals(
         List<Long> counts, List<Sum> sums, List<String> currencies, long compared, List<Hits.Gap> gaps) {
     private static final int CURRENCIES_MAX = 5;
 
-    /** The totals of no records. */
+    /** The totals of an empty diff. */
     public static final DiffTotals NONE =
             new DiffTotals(Collections.nCopies(RecordChange.Kind.values().length, 0L), List.of(), List.of());
 
-    /** Keeps each of the first currencies once. */
+    /** Sorts the currencies, removes duplicates, and keeps the first five. */
     public DiffTotals {
         currencies =
                 currencies.stream().distinct().sorted().limit(CURRENCIES_MAX).toList();
     }
 
-    /** Totals without conditions. */
+    /** Creates the totals of a query without conditions, which has no compared values and no gaps. */
     public DiffTotals(List<Long> counts, List<Sum> sums, List<String> currencies) {
         this(counts, sums, currencies, 0, List.of());
     }
 
-    /** These totals with other gaps. */
+    /** Returns a copy with {@link #compared} set to {@code values}, and {@link #gaps} set to {@code found}. */
     public DiffTotals withGaps(long values, List<Hits.Gap> found) {
         return new DiffTotals(counts, sums, currencies, values, found);
     }
 
     /**
-     * The exact sum of a field over the changed records.
+     * The exact decimal sum of one field over the changed records.
      *
-     * @param field as a query has it
-     * @param before at the first moment
-     * @param after at the second moment
-     * @param unreadable how many values are missing from the two sums, because they are erased or have no number there
+     * @param field the field's name, in query syntax
+     * @param before the sum at the start of the period
+     * @param after the sum at the end of the period
+     * @param unreadable the number of values that were omitted from the two sums, because they are erased or have no
+     *     number in this field
      */
     public record Sum(String field, BigDecimal before, BigDecimal after, long unreadable) {
         private Sum plus(Sum other) {
@@ -59,12 +61,12 @@ public record DiffTotals(
         }
     }
 
-    /** The number of records of a kind. */
+    /** Returns the number of records whose net change is of the given kind. */
     public long count(RecordChange.Kind kind) {
         return counts.get(List.of(RecordChange.Kind.values()).indexOf(kind));
     }
 
-    /** These totals together with those of another page. */
+    /** Returns the sum of these totals and those of another page. */
     public DiffTotals plus(DiffTotals other) {
         Map<String, Sum> all = new LinkedHashMap<>();
         Stream.concat(sums.stream(), other.sums.stream()).forEach(sum -> all.merge(sum.field, sum, Sum::plus));

@@ -4,26 +4,25 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the disk space is used, and how long the rest will last. All sizes are in bytes.
+ * The database's disk usage, and its growth rate. All sizes are in bytes.
  *
- * @param ledger size of the ledger's files
- * @param values the part of {@code ledger} that stored values take, estimated from a sample as it was before packing;
- *     -1 if the ledger is damaged. The rest of the ledger is what makes the values provable: keys, digests, headers,
- *     checksums
- * @param index size of all files that no other figure has: the indexes of keys and fields, the files of proved tables,
- *     and also keys, anchors and the Raft log
- * @param tree size of the ledger tree's files, which receipts are made from
- * @param quarantine size of the data that recovery cut off or a repair replaced. The database never reads it; users may
- *     delete it
- * @param free free space that the file system reports for this user. If the ledger has a volume of its own, that of
- *     both
- * @param writable how much can be written before writes are refused, because the rest is reserved; 0 if they already
- *     are. With two volumes, how much ledger, index and tree together can grow until one of them is full
- * @param growthSince begin of the period over which growth was measured, in microseconds since the Unix epoch: about a
- *     day ago, or up to eight days ago if that gives a higher rate; 0 if no rate is known, because the data was written
- *     in a few bursts or within the last day
- * @param growthPerDay usual growth of ledger, index and tree per day in that period. A burst such as an import does not
- *     count
+ * @param ledger the size of the ledger's files
+ * @param values the part of {@code ledger} that values occupy, estimated from a sample before compression; -1 if the
+ *     ledger is corrupt. The remainder consists of keys, digests, headers and checksums
+ * @param index the size of all files that no other component counts: the primary and secondary indexes, the files of
+ *     proved tables, and also signing keys, anchors and the Raft log
+ * @param tree the size of the Merkle tree's files, from which receipts are built
+ * @param quarantine the size of the data that recovery truncated or a repair replaced. The database never reads it, and
+ *     you may delete it
+ * @param free the free space that the file system reports for this user. If the ledger is on a separate volume, this
+ *     covers both volumes
+ * @param writable how much more can be written before writes are rejected to preserve the reserve; 0 if they already
+ *     are. With two volumes, this is how much the ledger, index and tree together can grow until one volume is full
+ * @param growthSince the start of the period over which growth was measured, in microseconds since the Unix epoch:
+ *     about a day ago, or up to eight days ago if that gives a higher rate. It is 0 if no rate is known, because the
+ *     data was written in a few bursts or within the last day
+ * @param growthPerDay the typical daily growth of the ledger, index and tree in that period, excluding bursts such as
+ *     an import
  */
 public record DiskUse(
         long ledger,
@@ -37,15 +36,20 @@ public record DiskUse(
         long growthPerDay) {
     private static final long SECONDS_PER_DAY = 24L * 60 * 60;
 
-    /** Time enough to order a disk, or to replace the members one after another. */
+    /**
+     * How many days ahead to warn of a full disk: enough to order a disk, or to replace a cluster's members one by one.
+     */
     private static final int WARNING_DAYS = 14;
 
-    /** Total size of the database. */
+    /** Returns the total size of the database, in bytes. */
     public long total() {
         return ledger + index + tree + quarantine;
     }
 
-    /** The same figures for a server that refuses writes when less than {@code watermark} bytes are free. */
+    /**
+     * Returns a copy with {@link #writable} reduced for a server that rejects writes once fewer than {@code watermark}
+     * bytes are free.
+     */
     public DiskUse above(long watermark) {
         return new DiskUse(
                 ledger,
@@ -59,14 +63,17 @@ public record DiskUse(
                 growthPerDay);
     }
 
-    /** Seconds until writes are refused, if the database keeps growing at this rate; -1 if it does not grow. */
+    /**
+     * Returns the estimated number of seconds until writes are rejected at the current growth rate, or -1 if no growth
+     * was measured.
+     */
     public long secondsLeft() {
         return growthPerDay <= 0 ? -1 : (long) ((double) writable / growthPerDay * SECONDS_PER_DAY);
     }
 
     /**
-     * Says when the disk will be full, if that is within 14 days. Null if it is later, or if writes are refused
-     * already.
+     * Returns a warning if the disk will be full within 14 days. Returns null if it will last longer, or if writes are
+     * already rejected.
      */
     public @Nullable String warning() {
         long days = secondsLeft() / SECONDS_PER_DAY;

@@ -1,10 +1,10 @@
 package io.blockdb.db;
 
 /**
- * How many values of a table a period would erase at once. Values that a hold or the period to keep protects do not
- * count.
+ * The result of {@link Retention#countDue}: how many of a table's values a given erase-after period would erase
+ * immediately. Values that a legal hold or the minimum retention period protects are not counted.
  *
- * @param values their number
- * @param complete false if counting took too long, so that more may be due
+ * @param values the number of values that would be erased
+ * @param complete false if counting timed out, so that {@code values} is only a lower bound
  */
 public record DueCount(long values, boolean complete) {}

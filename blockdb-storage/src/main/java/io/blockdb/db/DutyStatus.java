@@ -4,16 +4,18 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How one kind of background work is doing. docs/reference/metrics.md#background-tasks lists the duties.
+ * The status of a background task, such as compaction. The API and health reports call such a task a duty.
+ * docs/reference/metrics.md#background-tasks lists them.
  *
- * @param name a short name that does not change, such as {@code retention}
- * @param work what the duty does, such as "erasing old values"
- * @param state what it does now
- * @param lastSuccess when a step last ended well, also with nothing to do, in microseconds since the Unix epoch; 0 if
- *     none has since the database was opened
- * @param behind how much work waits; -1 if that is not known
- * @param unit what {@code behind} counts, such as {@code blocks}; empty if the duty counts nothing
- * @param error what is wrong now, or else the last failure; null if there was none. It may name files and tables
+ * @param name the task's stable identifier, such as {@code retention}
+ * @param work a description of the task, such as "erasing old values"
+ * @param state the task's current state
+ * @param lastSuccess when the task last completed a run successfully, even with nothing to do, in microseconds since
+ *     the Unix epoch; 0 if it has not since the database was opened
+ * @param behind the size of the task's backlog; -1 if it is unknown
+ * @param unit the unit of {@code behind}, such as {@code blocks}; empty if the task does not measure a backlog
+ * @param error the current problem, or else the last failure; null if there was none. It may contain the names of files
+ *     and tables
  */
 public record DutyStatus(
         String name,
@@ -23,59 +25,67 @@ public record DutyStatus(
         long behind,
         String unit,
         @Nullable String error) {
-    /** The error of the duty {@code retention} begins with this while it waits for {@code Retention.resume}. */
+    /**
+     * The prefix of the {@code retention} task's error while age-based erasure is paused until {@code Retention.resume}
+     * is called.
+     */
     public static final String WAITS_FOR_ADMIN = "it waits for an admin, because holds or longer periods may be lost."
             + " Repeat those, and run 'blockdb-cli erase --resume'";
 
-    /** What a duty does now. */
+    /** The current state of a background task. */
     public enum State {
-        /** It does not run: the options switch it off, nothing needs it, or the database is open read-only. */
+        /**
+         * The task does not run, because the options disable it, nothing needs it, or the database is open read-only.
+         */
         OFF(""),
-        /** It has nothing to do, or waits for its next turn. */
+        /** The task has nothing to do, or is waiting for its next scheduled run. */
         IDLE(""),
-        /** It has work, and does it. */
+        /** The task is processing its backlog. */
         WORKING(""),
-        /** Another member of the cluster does it. */
+        /** The task runs on another cluster member. */
         STANDBY(""),
-        /** It has failed once, and is tried again soon. */
+        /** The task has failed once, and will be retried soon. */
         RETRYING(""),
-        /** It has work, and leaves it alone until something changes. */
+        /** The task has work to do, but is waiting for a precondition, such as free disk space. */
         PAUSED("is paused"),
-        /** It has failed at least twice in a row, or cannot succeed now. It is tried again. */
+        /** The task has failed at least twice in a row, or cannot succeed at present. It is still being retried. */
         FAILING("keeps failing"),
-        /** A step has shown no progress for too long. */
+        /** A run of the task has made no progress for too long. */
         STUCK("hangs"),
-        /** Its work should have been done by now. */
+        /** The task should have finished its work by now. */
         OVERDUE("is overdue"),
-        /** It is not tried again until the next start. */
+        /** The task will not run again until the database is reopened. */
         STOPPED("has stopped");
 
-        private final String complaint;
+        private final String problemText;
 
-        State(String complaint) {
-            this.complaint = complaint;
+        State(String problemText) {
+            this.problemText = problemText;
         }
 
-        /** Whether somebody should look at a duty in this state. */
+        /**
+         * Returns whether a task in this state needs an operator's attention: true for paused, failing, stuck, overdue
+         * and stopped.
+         */
         public boolean isProblem() {
-            return !complaint.isEmpty();
+            return !problemText.isEmpty();
         }
 
-        /** The name in lower case, as reports show it. */
+        /** Returns the state's name in lower case, as it appears in reports. */
         @Override
         public String toString() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
 
-    /** What is wrong, as a sentence; null if nothing is. */
+    /** Returns a sentence that describes the task's problem, or null if its state is not a problem. */
     public @Nullable String problem() {
-        return state.isProblem() ? work + " " + state.complaint + (error == null ? "" : ": " + error) : null;
+        return state.isProblem() ? work + " " + state.problemText + (error == null ? "" : ": " + error) : null;
     }
 
     /**
-     * The same without its error, for somebody who may not learn the names of files and tables. Only
-     * {@link #WAITS_FOR_ADMIN} stays, because it names none.
+     * Returns a copy without the error message, for callers who may not see the names of files and tables. Only
+     * {@link #WAITS_FOR_ADMIN} is kept, because it contains no such name.
      */
     public DutyStatus withoutError() {
         boolean waits = error != null && error.startsWith(WAITS_FOR_ADMIN);

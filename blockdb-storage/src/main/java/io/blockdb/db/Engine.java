@@ -28,15 +28,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deterministic core of a database. Replication calls it on every member, and the commit pipeline of an embedded
- * database calls it in the same way. {@link #apply} decides a proposal, appends a block and indexes it. {@link
- * #publish} makes the block visible to readers.
+ * The deterministic state machine of a database. Raft replication calls it on every member, and the commit pipeline of
+ * an embedded database calls it in the same way. {@link #apply} validates a proposal, appends a block and indexes it.
+ * {@link #publish} makes the block visible to readers.
  *
- * <p>The state depends on the ledger alone. An engine whose ledger was copied with {@link #blocksFrom} and {@link
- * #appendVerified} decides every later proposal like the original.
+ * <p>The state is a function of the ledger alone. An engine whose ledger was copied with {@link #blocksFrom} and
+ * {@link #appendVerified} gives every later proposal the same outcome as the original does.
  *
- * <p>Threading: all methods may be called from any thread. {@link #apply}, {@link #appendVerified} and {@link #publish}
- * exclude each other.
+ * <p>Threading: thread-safe. {@link #apply}, {@link #appendVerified} and {@link #publish} are mutually exclusive.
  *
  * @hidden
  */
@@ -67,102 +66,107 @@ public final class Engine {
         return state;
     }
 
-    /** Whether full segments are compressed in the background. */
+    /** Returns whether sealed ledger segments are compressed in the background. */
     public boolean isPacking() {
         return packer.isEnabled();
     }
 
     /**
-     * Enables compression as for a new database, unless the options set it explicitly. One thread at a time may call
-     * this.
+     * Enables background compression of segments, as in a new database, unless {@link Options#packing} sets it
+     * explicitly. Calls must not be concurrent.
      */
     public void packByDefault() throws IOException {
         packer.enableByDefault();
     }
 
-    /** The ledger's id, or null if the ledger has no block yet. */
+    /** Returns the ledger's id, or null if the ledger has no block yet. */
     public @Nullable LedgerId ledgerId() {
         return state.ledgerId();
     }
 
-    /** The end of the last block that was applied, or null if the ledger has no block yet. */
+    /** Returns the end of the last applied block, or null if the ledger has no block yet. */
     public @Nullable LedgerPoint head() {
         return state.head();
     }
 
     /**
-     * Position of the last applied proposal. After opening, it is the position of the last proposal that added a block.
-     * Do not apply proposals at or before this position again.
+     * Returns the consensus log position of the last applied proposal. Directly after opening, this is the position of
+     * the last proposal that added a block. Proposals at or before this position must not be applied again.
      */
     public Position appliedPosition() {
         return state.appliedPosition();
     }
 
-    /** Position up to which the effects of all proposals survive a power failure. */
+    /** Returns the consensus log position up to which the effects of all proposals are synced to disk. */
     public Position syncedPosition() {
         return state.syncedPosition();
     }
 
     /**
-     * Decides a proposal and appends the accepted entries as one block. Does not publish the block.
+     * Accepts or rejects each batch of a proposal, and appends the accepted entries as one block. The block stays
+     * invisible to readers until {@link #publish}.
      *
-     * <p><b>Same decision everywhere.</b> The outcomes and the block depend only on the ledger, on the proposal and on
-     * the rules that this version knows. They never depend on this machine's disk, memory, clock or settings. A problem
-     * of this machine is always an exception, never an {@link Outcome.Refused}. One rule is left to the replication:
-     * before a proposal raises the level of the rules, every member must run a version that knows that level.
+     * <p><b>Determinism.</b> The outcomes and the block depend only on the ledger, the proposal, and the validation
+     * rules of this release. They never depend on this machine's disk, memory, clock or settings. A local problem is
+     * always an exception, never an {@link Outcome.Refused}. The replication layer must ensure one precondition: before
+     * a proposal raises the feature version, every member runs a release that supports it.
      *
-     * <p><b>Order.</b> A replica applies every proposal in the same order and skips none. If this method throws, the
-     * next proposal must wait until this one was applied.
+     * <p><b>Order.</b> Every replica must apply all proposals in the same order, and skip none. If this method throws,
+     * the next proposal must wait until this one has been applied.
      *
-     * <p><b>After an exception</b> either nothing was changed, not even {@link #appliedPosition}, or {@link #hasFailed}
-     * returns true:
+     * <p><b>After an exception</b>, either nothing has changed, not even {@link #appliedPosition}, or
+     * {@link #hasFailed} returns true:
      * <ul>
-     *   <li>If {@link #writeFailure} returns null and the database is open for writing, nothing was changed. Apply the
-     *       same proposal again, after a pause. This is the case for a {@link DiskFullException}, while the index
-     *       cannot be flushed, while no new ledger segment can be created (both {@link ReadOnlyException}), and after a
-     *       failed read. If a {@link CorruptionException} persists, the ledger needs a repair.
-     *   <li>Otherwise close the database, open it, and apply the proposals after the new {@link #appliedPosition}. The
-     *       block of the failed proposal may be in the ledger or not.
+     *   <li>If {@link #writeFailure} returns null and the database is open for writing, nothing has changed. Retry the
+     *       same proposal after a pause. This applies to a {@link DiskFullException}, to a failed read, and to a
+     *       {@link ReadOnlyException} while the index cannot be flushed or no new ledger segment can be created. If a
+     *       {@link CorruptionException} persists, the ledger needs a repair.
+     *   <li>Otherwise, close and reopen the database, and apply the proposals after the new {@link #appliedPosition}.
+     *       The failed proposal's block may or may not be in the ledger.
      * </ul>
      *
-     * <p><b>Full disk.</b> Blocks leave {@link Options#diskReserve} free, and the space that the index and the ledger
-     * tree still need. A block that does not fit throws {@link DiskFullException}; reads keep working.
-     * {@link #writableBytes} tells how much space is left.
+     * <p><b>Full disk.</b> Appends leave {@link Options#diskReserve} free, plus the space that the index and the Merkle
+     * tree still need. If a block does not fit, this throws {@link DiskFullException}, and reads keep working.
+     * {@link #writableBytes} returns the remaining space.
      *
-     * <p><b>Blocking.</b> This method waits only for this machine, never for another member:
+     * <p><b>Blocking.</b> This method never waits for another member. It waits only:
      * <ul>
      *   <li>for another call of {@code apply}, {@link #appendVerified} or {@link #publish}, and briefly while a rebuilt
-     *       ledger tree is put in place;
-     *   <li>for reads that the decision needs, and for the write of the block;
-     *   <li>for a unique index of a table that is written to, while it is flushed or, if its files are lost, rebuilt;
-     *   <li>for a sync, but only when a ledger segment is full, about once every {@link Options#segmentSize} bytes;
-     *   <li>while {@link Options#memtablesMax} memtables wait to be flushed, or too many SSTables wait to be compacted.
-     *       Also while the memtables of all databases have used up their memory, and one of its own waits. There is no
-     *       time limit. The wait ends when one of them is done, when flushing fails repeatedly, or when the database is
-     *       closed.
+     *       Merkle tree is installed;
+     *   <li>for the reads that validation needs, and for the write of the block;
+     *   <li>for a unique index of a written table, while that index is flushed or, if its files are lost, rebuilt;
+     *   <li>for an fsync when a ledger segment is full, about once every {@link Options#segmentSize} bytes;
+     *   <li>in a write stall: while {@link Options#memtablesMax} memtables await flushing, while too many SSTables
+     *       await compaction, or while the memtable budget of all databases is exhausted and one of this database's
+     *       memtables awaits flushing. A stall has no timeout. It ends when a flush or compaction finishes, when
+     *       flushing fails repeatedly, or when the database is closed.
      * </ul>
-     * An interrupt does not end a wait; the thread keeps its interrupt flag.
      *
-     * @throws DiskFullException if there is too little space; nothing was changed
-     * @throws ReadOnlyException if the database accepts no writes, now or until it is opened again; nothing was changed
-     * @throws IOException if a read failed; nothing was changed. Or if the write failed; then {@link #hasFailed}
-     *     returns true
+     * <p>An interrupt does not end a wait, and the thread keeps its interrupt flag.
+     *
+     * @throws DiskFullException if there is too little disk space; nothing was changed
+     * @throws ReadOnlyException if the database accepts no writes, temporarily or until it is reopened; nothing was
+     *     changed
+     * @throws IOException if a read failed, in which case nothing was changed; or if the write failed, in which case
+     *     {@link #hasFailed} returns true
      */
     public Applied apply(Proposal proposal) throws IOException {
         return appender.apply(proposal);
     }
 
     /**
-     * Appends a block that another engine of this ledger made. First checks that the block follows the head, that its
-     * root matches its entries, that every entry obeys LEDGER.md, and that every value matches its entry. Only salted
-     * values may be missing, because they were erased. {@link #publish} holds the block back until the entry that
-     * erases them is published too; append the blocks up to that entry before applying proposals. Does not publish the
-     * block. Blocks as {@link #apply} does.
+     * Verifies and appends a block that was copied from another replica of this ledger. The block must follow the head,
+     * its root must match its entries, every entry must conform to LEDGER.md, and every value must match its entry. The
+     * block stays invisible until {@link #publish}. This method waits in the same cases as {@link #apply}.
+     *
+     * <p>Only salted values may be missing, because they can have been erased. {@link #publish} holds back such a block
+     * until the entry that erases those values is published too. Append all blocks up to that entry before applying
+     * proposals.
      *
      * @throws CorruptionException if the block fails a check; nothing was changed
-     * @throws io.blockdb.base.UnsupportedFormatException if the block raises the rules to a level that this version
-     *     does not know; nothing was changed
-     * @throws DiskFullException if there is too little space; nothing was changed
+     * @throws io.blockdb.base.UnsupportedFormatException if the block raises the feature version beyond what this
+     *     release supports; nothing was changed
+     * @throws DiskFullException if there is too little disk space; nothing was changed
      * @throws ReadOnlyException if the database accepts no writes; nothing was changed
      * @throws IOException if writing failed. If {@link #hasFailed} returns false, nothing was changed
      */
@@ -171,11 +175,11 @@ public final class Engine {
     }
 
     /**
-     * Makes all proposals up to a position visible to readers. If several proposals have that position, the last of
-     * them counts.
+     * Makes all proposals up to and including a consensus log position visible to readers. If several proposals share
+     * that position, all of them are included.
      *
-     * <p>A block whose value is missing stays invisible until an entry that erases the value is published too, and so
-     * do the blocks after it.
+     * <p>A block with a missing value, and all later blocks, stay invisible until the entry that erases the value is
+     * published too.
      *
      * @throws IllegalArgumentException if no applied, unpublished proposal has that position; nothing was changed
      */
@@ -184,94 +188,105 @@ public final class Engine {
     }
 
     /**
-     * Tells which values were erased by an applied entry. Looks into the index for each value, if there are erasures at
-     * all.
+     * Returns a predicate for whether an applied entry has erased a given value. Each test costs an index lookup,
+     * unless the ledger has no erasures.
      */
     public ErasedValues erasedValues() {
         return state.erasedValues();
     }
 
     /**
-     * Throws if the ledger is damaged after the part that readers see. The blocks and entries there are unknown, so
-     * nobody can say that one does not exist.
+     * Throws if the ledger is corrupt after the blocks that readers see. Call this before reporting that a block or
+     * entry does not exist, because it might lie beyond the corruption.
      */
     public void requireWhole() throws CorruptionException {
         state.requireWhole();
     }
 
-    /** Whether {@link #requireWhole} returns normally. */
+    /**
+     * Returns whether no corruption was found after the blocks that readers see, so that {@link #requireWhole} would
+     * not throw.
+     */
     public boolean isWhole() {
         return state.isWhole();
     }
 
-    /** Slows the writes that this database proposes. It never delays {@link #apply}. */
+    /**
+     * Returns the throttle that applies backpressure to the writes that this database proposes. It never delays
+     * {@link #apply}.
+     */
     public WriteThrottle throttle() {
         return state.throttle();
     }
 
     /**
-     * For how many milliseconds {@link #apply} has been waiting for a flush or a compaction; -1 if it does not wait.
+     * Returns how long {@link #apply} has been stalled waiting for a flush or compaction, in milliseconds; -1 if it is
+     * not stalled.
      */
     public long indexWaitMillis() {
         return state.index().writeStalls().waitingMillis();
     }
 
-    /** Number of blocks that readers see. */
+    /** Returns the number of blocks that are visible to readers. */
     public long publishedBlocks() {
         return state.published().blocks();
     }
 
     /**
-     * Makes everything that was applied before this call survive a power failure.
+     * Syncs the ledger to disk, which makes everything applied before this call durable.
      *
-     * @throws IOException if the sync failed; the engine then accepts no more proposals
+     * @throws IOException if the fsync failed; the engine then accepts no more proposals
      */
     public void sync() throws IOException {
         state.sync();
     }
 
     /**
-     * How many bytes can be written before writes throw {@link DiskFullException}; 0 if they already do. Asks the file
-     * system, which takes a few microseconds.
+     * Returns how many bytes can be written before writes throw {@link DiskFullException}; 0 if they already do. This
+     * queries the file system, which takes a few microseconds.
      */
     public long writableBytes() throws IOException {
         return state.writableBytes();
     }
 
     /**
-     * Reads blocks in order, from a height to the current head. Erased values are left out, even if their bytes are
-     * still on the disk. A value that is gone without an erasure is reported as damage. If the ledger is damaged, the
-     * last step throws.
+     * Returns a cursor over the blocks from a height to the current head. Erased values are omitted, even if their
+     * bytes are still on disk. A value that is missing without an erasure is reported as corruption. If the ledger is
+     * corrupt, the cursor throws on reaching the corruption.
      *
-     * @param height at most the number of blocks
+     * @param height the height of the first block to read, at most the number of blocks
      */
     public LedgerCursor blocksFrom(long height) throws IOException {
         return state.blocksFrom(height);
     }
 
-    /** As {@code BlockDb.cosign}, for a tree that nobody needs to have signed yet. */
+    /**
+     * Signs a checkpoint of the first {@code blocks} blocks, if this replica's Merkle tree has the given root there.
+     * Unlike {@code BlockDb.cosign}, this needs no other member's signature.
+     */
     public Checkpoint cosign(long blocks, Hash root) throws IOException {
         return signing.get().cosign(blocks, root);
     }
 
     /**
-     * The number of a table's entries from block {@code start} to before block {@code end}.
+     * Returns the number of a table's entries in the blocks from height {@code start}, inclusive, to {@code end},
+     * exclusive.
      *
-     * @throws CheckpointPendingException if the period is long. The next call continues the count
+     * @throws CheckpointPendingException if the range is too long for one call. The next call resumes the count
      */
     public long count(TableName table, long start, long end) throws IOException {
         return counter.count(table, start, end);
     }
 
-    /** The totals of the tables. */
+    /** Returns the recorder of table totals: the cumulative entry and key counts that are stored in {@code _totals}. */
     public TotalsRecorder totals() {
         return totals;
     }
 
     /**
-     * Signs a count, as an extension line of a checkpoint of this ledger.
+     * Recounts a table's entries, and signs the count as an extension line of the given checkpoint of this ledger.
      *
-     * @throws CannotSignException unless {@link #count} gives the same number
+     * @throws CannotSignException if {@link #count} gives a different number
      */
     public Checkpoint signCount(Checkpoint tree, EntryCount count) throws IOException {
         counter.requireTrue(tree, count);
@@ -279,99 +294,105 @@ public final class Engine {
     }
 
     /**
-     * As {@code BlockDb.receipt(sequence)}, but usually without reading the entry's block. Table and key are only
-     * hints: the result is the receipt of the sequence even if that belongs to another key.
+     * Returns the receipt (inclusion proof) for the entry with a sequence, usually without reading the entry's block.
+     * The table and key are only lookup hints: the result proves that sequence even if it belongs to another key.
      *
-     * @param covering null for the newest checkpoint, which is signed if necessary
+     * @param covering the checkpoint to prove against; null for the newest one, which is signed first if necessary
      */
     public Receipt receipt(TableName table, byte[] key, long sequence, @Nullable Checkpoint covering)
             throws IOException {
         return signing.get().receipt(table, key, sequence, covering);
     }
 
-    /** The block of an entry, from the cache of the receipts. It may lack the values that have their own frames. */
+    /**
+     * Returns the block that contains an entry, from the block cache of the receipts. The block may lack the values
+     * that are stored in separate frames.
+     */
     public LedgerBlock bodyOf(long sequence) throws IOException {
         return signing.get().bodyOf(sequence);
     }
 
     /**
-     * Whether the ranges in the conditions of a batch have so many deleted or expired keys that
-     * {@link Batch#countingDeletedKeys counting them} would be slow, or would refuse the batch. No decision may depend
-     * on the answer.
+     * Returns whether a batch's range conditions cover so many deleted or expired keys that
+     * {@linkplain Batch#countingDeletedKeys counting them} would be slow, or would cause a rejection. The result
+     * depends on this replica's index, so applying a proposal must never use it.
      */
     public boolean hasManyDeletedKeys(Batch batch) throws IOException {
         return DeletedKeys.areMany(state.index(), batch.conditions());
     }
 
-    /** Whether the ledger has entries that erase values. */
+    /** Returns whether the ledger contains any erasure. */
     public boolean hasErasures() {
         return state.index().erasures().any();
     }
 
     /**
-     * Sequence of the newest entry that erases a value, of those applied since the database was opened; -1 for none.
+     * Returns the sequence of the newest erasure entry applied since the database was opened, or -1 if there is none.
      */
     public long newestErasure() {
         return state.index().erasures().newest();
     }
 
-    /** Number of erased values that are not overwritten yet. */
+    /** Returns the number of erased values that have not been overwritten on disk yet. */
     public long pendingErasures() {
         return state.index().erasures().pending();
     }
 
     /**
-     * Whether readers see an erasure and its value is overwritten.
+     * Returns whether an erasure is visible to readers, and its value has been overwritten on disk.
      *
-     * @param erasure sequence of the entry that erases the value
+     * @param erasure the sequence of the entry in {@code _erasures}
      */
     public boolean isOverwritten(long erasure) {
         return state.published().entries() > erasure
                 && !state.index().erasures().isPending(erasure);
     }
 
-    /** The point before the block of a height, at most behind the head. */
+    /**
+     * Returns the point in the ledger just before the block with the given height. A height equal to the block count
+     * gives the head.
+     */
     public LedgerPoint pointAt(long height) throws IOException {
         return state.ledger().pointAt(height);
     }
 
     /**
-     * Root of the ledger tree of the first blocks.
+     * Returns the root of the Merkle tree over the first {@code blocks} blocks.
      *
-     * @throws IllegalArgumentException if the ledger has fewer
+     * @throws IllegalArgumentException if the ledger has fewer blocks
      */
     public Hash rootAt(long blocks) throws IOException {
         return state.ledger().tree().rootAt(blocks);
     }
 
     /**
-     * The roots of {@code count} full subtrees of the ledger tree with {@code 2^height} blocks each, after
-     * {@code first} such.
+     * Returns the roots of {@code count} consecutive complete subtrees of the Merkle tree. Each covers {@code 2^height}
+     * blocks, and {@code first} is the zero-based index of the first among the subtrees of that size.
      */
     public List<Hash> subtrees(int height, long first, int count) throws IOException {
         return state.ledger().tree().subtrees(height, first, count);
     }
 
     /**
-     * Whether writing or syncing the ledger failed. The content of the disk is then unknown until the database is
-     * opened again.
+     * Returns whether writing or syncing the ledger has failed. The contents of the disk are then unknown until the
+     * database is reopened.
      */
     public boolean hasFailed() {
         return state.hasFailed();
     }
 
     /**
-     * Why the database accepts no writes until it is opened again: a failed write or sync of the ledger, or a damaged
-     * index. Null if it does.
+     * Returns the failure that has made the database read-only until it is reopened: a failed ledger write or fsync, or
+     * a corrupt index. Returns null if there is none.
      */
     public @Nullable Throwable writeFailure() {
         return state.writeFailure();
     }
 
     /**
-     * Describes a problem of the background work on the index, the ledger tree and the proved tables, or returns null.
-     * Reads keep working. Writes keep working until the index must be flushed. While the ledger tree is broken, there
-     * are no proofs. {@code BlockDb.duties} shows all background work.
+     * Describes a problem in the background maintenance of the index, the Merkle tree or the proved tables, or returns
+     * null if there is none. Reads keep working, and writes do until the index must be flushed. While the Merkle tree
+     * is broken, no proofs are available. {@code BlockDb.duties} reports on all background tasks.
      */
     public @Nullable String upkeepProblem() {
         return state.maintenanceProblem();

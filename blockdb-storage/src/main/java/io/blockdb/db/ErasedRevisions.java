@@ -5,11 +5,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of {@link BlockDb#eraseRevisions}.
  *
- * @param erased how many values the call has erased, without those that were erased before it
- * @param remaining how many values the key still has: a newest one that should stay, and those that were written
- *     meanwhile
- * @param last the newest erasure of these revisions, also if an earlier call has recorded it; null if none of them ever
- *     had a value
+ * @param erased the number of values that this call erased, not counting those that were already erased
+ * @param remaining the number of values that the key still has: the newest one if the scope keeps it, and those written
+ *     during the call
+ * @param last the commit of the newest erasure of these revisions, even if an earlier call wrote it; null if none of
+ *     the revisions ever had a value
  * @param copies where copies of the erased values may remain
  */
 public record ErasedRevisions(

@@ -7,17 +7,17 @@ import java.io.IOException;
 import java.time.Instant;
 
 /**
- * An erasure, as its entry in {@code _erasures} records it. {@code equals} compares the key array by identity. The
- * array is not copied.
+ * The record of an erasure, from the system table {@code _erasures}. The key array is not copied, and {@code equals}
+ * compares it by identity.
  *
- * @param sequence sequence of the entry in {@code _erasures}
- * @param erasedSequence sequence of the entry whose value was erased
- * @param table table of the erased entry
- * @param key key of the erased entry
+ * @param sequence the sequence of the entry in {@code _erasures}
+ * @param erasedSequence the sequence of the entry whose value was erased
+ * @param table the table of the erased entry
+ * @param key the key of the erased entry
  * @param reason why the value was erased
- * @param author who erased it, or an empty string
- * @param timestamp when it was erased, in microseconds since the Unix epoch
- * @param pending whether the bytes of the value may still be on the disk
+ * @param author who erased the value, or an empty string
+ * @param timestamp when the value was erased, in microseconds since the Unix epoch
+ * @param pending whether the value's bytes may still be on disk
  */
 public record Erasure(
         long sequence,
@@ -28,7 +28,7 @@ public record Erasure(
         String author,
         long timestamp,
         boolean pending) {
-    /** The {@link #timestamp} as an instant. */
+    /** Returns the {@link #timestamp} as an {@link Instant}. */
     public Instant time() {
         return TimeText.instant(timestamp);
     }
@@ -39,10 +39,10 @@ public record Erasure(
                 + KeyText.of(key) + ", timestamp=" + time() + ", pending=" + pending + "]";
     }
 
-    /** Receives erasures one by one. */
+    /** A callback that receives the erasures listed by {@link BlockDb#erasures}. */
     @FunctionalInterface
     public interface Visitor {
-        /** Receives the next erasure. */
+        /** Receives the next erasure. An exception ends the listing. */
         void erasure(Erasure erasure) throws IOException;
     }
 }

@@ -11,46 +11,49 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads published blocks in order and checks that each follows the previous one. Erased values are left out. After the
- * last published block the reader can be asked again, and returns blocks that were published meanwhile.
+ * Reads published blocks in order for a change stream, and checks that each chains to the previous one. Erased values
+ * are omitted. After reaching the end, the reader can be polled again for newly published blocks.
  *
- * <p>Threading: one thread at a time; others may write meanwhile.
+ * <p>Threading: not thread-safe. Other threads may write to the database in the meantime.
  *
  * @hidden
  */
 @Internal
 public final class FeedReader implements Closeable {
-    /** From this many blocks on, a large read window is worth its cost. */
+    /** The backlog, in blocks, from which a large read buffer is worth its cost. */
     private static final int MANY_BLOCKS = 16;
 
     private final LedgerState state;
     private LedgerPoint point;
     private @Nullable LedgerCursor cursor;
 
-    /** @param start a point of the ledger; everything before it is published */
+    /**
+     * Creates a reader whose first block is the one after {@code start}. All blocks before that point must be
+     * published.
+     */
     FeedReader(LedgerState state, LedgerPoint start) {
         this.state = state;
         this.point = start;
     }
 
-    /** Sequence of the first entry of the next block. */
+    /** Returns the sequence of the first entry in the next block. */
     public long nextSequence() {
         return point.entries();
     }
 
-    /** Hash of the block before the next one; zeros before block 0. */
+    /** Returns the hash of the block that precedes the next one; all zeros before block 0. */
     public Hash lastHash() {
         return point.lastHash();
     }
 
     /**
-     * Reads the next block. Returns null, and keeps no file open, if no further block is published yet.
+     * Reads the next block. If no further block is published yet, this closes the open file and returns null.
      *
-     * @throws io.blockdb.base.CorruptionException if the block is damaged, or does not follow the previous one
+     * @throws io.blockdb.base.CorruptionException if the block is corrupt, or does not chain to the previous one
      */
     public @Nullable LedgerBlock next() throws IOException {
-        long behind = state.published().blocks() - point.blocks();
-        if (behind <= 0) {
+        long backlog = state.published().blocks() - point.blocks();
+        if (backlog <= 0) {
             close();
             return null;
         }
@@ -59,14 +62,14 @@ public final class FeedReader implements Closeable {
         if (current == null || block == null) {
             close();
             current = state.ledger().blocksFrom(point, state.erasedValues());
-            cursor = behind < MANY_BLOCKS ? current.fewBlocks() : current;
+            cursor = backlog < MANY_BLOCKS ? current.fewBlocks() : current;
             block = current.next();
         }
         point = current.point();
         return block;
     }
 
-    /** Closes the open file. The reader can still be used. */
+    /** Closes the open file. The reader stays usable, and reopens the file when necessary. */
     @Override
     public void close() throws IOException {
         LedgerCursor current = cursor;

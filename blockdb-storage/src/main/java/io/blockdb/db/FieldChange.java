@@ -13,23 +13,26 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A field in which two JSON objects differ. Numbers are compared as they are written. An array is one field, which
- * {@link #elements} takes apart.
+ * A field in which two JSON objects differ. Numbers are compared as text, so {@code 1.0} differs from {@code 1.00}. An
+ * array counts as one field, and {@link #elements} compares its elements.
  *
- * @param field its name, as a condition has it, such as {@code customer.name}
- * @param before its JSON in the first object; null if that lacks it
- * @param after its JSON in the second object; null if that lacks it
+ * @param field the field's path in query syntax, such as {@code customer.name}
+ * @param before the field's JSON text in the first object; null if the field is missing there
+ * @param after the field's JSON text in the second object; null if the field is missing there
  */
 public record FieldChange(
         String field, @Nullable String before, @Nullable String after) {
     private static final int ELEMENTS_MAX = 1000;
 
-    /** Each element repeats the name of its array. With a longer name, a small value could give a huge answer. */
+    /**
+     * The longest array name for which elements are compared. Each element's change repeats the name, so a longer one
+     * could turn a small value into a huge result.
+     */
     private static final int ARRAY_NAME_LENGTH_MAX = 128;
 
     /**
-     * The fields that differ, sorted by name. Null unless both values are JSON objects of at most 128 KiB that have no
-     * field twice.
+     * Returns the fields in which two JSON objects differ, sorted by name. Returns null unless both values are JSON
+     * objects of at most 128 KiB without duplicate fields.
      */
     public static @Nullable List<FieldChange> between(byte @Nullable [] before, byte @Nullable [] after) {
         Map<String, String> first = FlatJson.of(before);
@@ -46,10 +49,12 @@ public record FieldChange(
     }
 
     /**
-     * How two arrays differ as lists, such as {@code lines[1]} removed and {@code lines[3].price} changed. Positions
-     * count from 1. A removed element has its old position, and any other its new one.
+     * Returns the element-wise differences if this field is an array on both sides, such as {@code lines[1]} removed
+     * and {@code lines[3].price} changed. Positions start at 1. A removed element has its old position, and any other
+     * element its new one.
      *
-     * @return empty if the field is best shown whole: one side is no array, or the arrays differ too much
+     * @return the differences; empty if the field is better shown whole, because one side is not an array or the arrays
+     *     differ too much
      */
     public List<FieldChange> elements() {
         List<String> first = FlatJson.elements(before);
@@ -64,7 +69,10 @@ public record FieldChange(
         return changes.size() > ELEMENTS_MAX ? List.of() : changes;
     }
 
-    /** Only if as many elements came as went is it clear which one became which. */
+    /**
+     * Converts one edit of the array to field changes. Old and new elements are paired only if the edit removes as many
+     * as it adds, because otherwise the pairing is ambiguous.
+     */
     private Stream<FieldChange> changesOf(ListDiff.Edit edit) {
         List<String> removed = edit.removed();
         List<String> added = edit.added();
@@ -92,7 +100,8 @@ public record FieldChange(
     }
 
     /**
-     * The JSON of each field of a value of any length; null unless it is an object that has no field twice.
+     * Flattens a JSON object of any length to a map from each field's path to its JSON text. Returns null if the value
+     * is not an object, or has a duplicate field.
      *
      * @hidden
      */

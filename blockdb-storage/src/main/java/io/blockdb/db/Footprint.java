@@ -15,9 +15,11 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The keys that a batch writes, and the keys and ranges that it reads. All are {@link TableName#indexKey index keys}.
+ * The write set and read set of a batch, used to detect conflicts with prepared transactions. The write set contains
+ * keys, and the read set keys and ranges. All are stored as {@linkplain TableName#indexKey index keys}, which include
+ * the table name.
  *
- * <p>Threading: one thread fills it; afterwards any thread may read it.
+ * <p>Threading: one thread fills the sets. Afterwards, any thread may read them.
  *
  * @hidden
  */
@@ -45,33 +47,33 @@ public final class Footprint {
         }
     }
 
-    /** Creates one without keys. */
+    /** Creates a footprint with empty read and write sets. */
     public Footprint() {}
 
-    /** Adds a key that is written. */
+    /** Adds a key to the write set. */
     public void addWrite(TableName table, byte[] key) {
         written.add(table.indexKey(key));
     }
 
-    /** Adds a key that is read. */
+    /** Adds a key to the read set. */
     public Footprint addRead(TableName table, byte[] key) {
         read.add(Range.ofKey(table.indexKey(key)));
         return this;
     }
 
-    /** Adds a range that is read. */
+    /** Adds a key range to the read set. */
     public Footprint addRead(TableName table, KeyRange range) {
         read.add(Range.of(table, range));
         return this;
     }
 
-    /** Adds all keys of all tables as read. No name of a table has the byte 0xff. */
+    /** Adds all keys of all tables to the read set. The range ends at the byte 0xff, which no table name contains. */
     public Footprint addReadOfAll() {
         read.add(new Range(new byte[0], new byte[] {(byte) 0xff}));
         return this;
     }
 
-    /** Adds what conditions read. */
+    /** Adds the conditions' keys and ranges to the read set. */
     public Footprint addReads(List<Condition> conditions) {
         for (Condition condition : conditions) {
             if (condition instanceof Condition.OfKey ofKey) {
@@ -87,7 +89,7 @@ public final class Footprint {
         return written.size();
     }
 
-    /** The tables of clients that are written to. */
+    /** Returns the user tables that have a key in the write set. */
     public Set<TableName> writtenTables() {
         return written.stream()
                 .map(key -> TableName.ofIndexKey(key, 0, key.length))
@@ -95,7 +97,7 @@ public final class Footprint {
                 .collect(Collectors.toSet());
     }
 
-    /** The keys of a table that are written, in order. */
+    /** Returns the given table's keys in the write set, in ascending order and without the table prefix. */
     public List<byte[]> written(TableName table) {
         Range all = Range.of(table, KeyRange.all());
         return written.subSet(all.from, all.to).stream()
@@ -103,7 +105,7 @@ public final class Footprint {
                 .toList();
     }
 
-    /** Whether one of the two writes something that the other reads or writes. */
+    /** Returns whether either footprint writes a key that the other one reads or writes. */
     public boolean conflictsWith(Footprint other) {
         return !Collections.disjoint(written, other.written) || readsAnyOf(other.written) || other.readsAnyOf(written);
     }
@@ -117,7 +119,7 @@ public final class Footprint {
         return false;
     }
 
-    /** Writes it as LEDGER.md says in the section Shards. */
+    /** Encodes the write set and the read set, as specified in the section Shards of LEDGER.md. */
     public void encode(ByteWriter out) {
         out.varint(written.size());
         written.forEach(key -> out.sized(key));
@@ -128,7 +130,7 @@ public final class Footprint {
         }
     }
 
-    /** Reads what {@link #encode} has written. */
+    /** Decodes a footprint that {@link #encode} has written. */
     public static Footprint decode(ByteReader in) throws CorruptionException {
         Footprint keys = new Footprint();
         for (long left = in.varint(); left > 0; left--) {

@@ -3,13 +3,13 @@ package io.blockdb.db;
 import java.util.List;
 
 /**
- * A part of the history of a key.
+ * One page of a key's history.
  *
- * @param revisions the revisions, in the order that was asked for
- * @param next sequence of the next revision after these, or -1 if there is none
+ * @param revisions the page's revisions, in the requested order
+ * @param next the sequence at which the next page begins, to pass as {@code from}; -1 if this is the last page
  */
 public record HistoryPage(List<Revision> revisions, long next) {
-    /** Copies the list. */
+    /** Creates a page with an unmodifiable copy of {@code revisions}. */
     public HistoryPage {
         revisions = List.copyOf(revisions);
     }

@@ -7,15 +7,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page of what a {@link Query} has found. {@link Snapshot#read} returns an entry with its value.
+ * One page of the results of a {@link Query}. {@link Snapshot#read} returns a hit's entry with its value.
  *
- * @param hits the entries found, in order; none if they were only counted
- * @param count how many there are on this page, or in all if they were only counted or grouped
- * @param complete whether no entries or groups follow behind this page
- * @param examined how many entries were read for it
- * @param index the name of the index that was used; null if the table was read
- * @param gaps the fields of the query that could not be read in some entries
- * @param groups a page of groups in place of the entries, if the query {@linkplain Query#isGrouped has groups}
+ * @param hits the matching entries, in the query's order; empty if the query only counts or aggregates
+ * @param count the number of hits on this page, or the total number of matches if the query only counts or aggregates
+ * @param complete whether this is the last page
+ * @param examined the number of entries that were read for this page
+ * @param index the name of the secondary index that was used; null for a table scan
+ * @param gaps the query's fields that were missing or unreadable in some entries
+ * @param groups a page of groups, which replaces the hits if the query {@linkplain Query#isGrouped aggregates}
  */
 public record Hits(
         List<Hit> hits,
@@ -25,12 +25,14 @@ public record Hits(
         @Nullable String index,
         List<Gap> gaps,
         List<Group> groups) {
-    /** A page without gaps and groups. */
+    /** Creates a page without gaps and groups. */
     public Hits(List<Hit> hits, long count, boolean complete, long examined, @Nullable String index) {
         this(hits, count, complete, examined, index, List.of(), List.of());
     }
 
-    /** The position for {@link Query#after(byte[])} at which the next page begins; null if there is none. */
+    /**
+     * Returns the position to pass to {@link Query#after(byte[])} for the next page, or null if this is the last page.
+     */
     public byte @Nullable [] next() {
         if (complete || (hits.isEmpty() && groups.isEmpty())) {
             return null;
@@ -41,17 +43,20 @@ public record Hits(
     }
 
     /**
-     * What a search could not read in one field. A field of a condition or of the order is counted in all entries that
-     * were read. A field of a group, sum or extreme is counted in those that were found. An index leads past the
-     * entries that it lacks, and {@link Query#withoutIndex} counts them too.
+     * Reports the entries in which one field of a query was missing or unreadable. For a field in the conditions or the
+     * sort order, all examined entries are counted. For a field that is grouped by or aggregated, only the matching
+     * entries are. A secondary index skips entries that lack its fields, so use {@link Query#withoutIndex} for complete
+     * counts.
      *
-     * @param field as it is written in a query
-     * @param missing the entries without the field, with null there, without JSON, or with an erased value
-     * @param unreadable the entries that have something there which the query cannot use, such as a text for a number
-     * @param key the key of one such entry, of an unreadable one if there is any; at most 100 characters of it
-     * @param value what that entry has in the field, a text in quotes; null if it lacks the field
-     * @param unknown whether no entry that was read has the field
-     * @param nearest for an unknown field, the most similar name in the first entries; else null
+     * @param field the field's name, in query syntax
+     * @param missing the number of entries in which the field is absent or null, or whose value is erased or not JSON
+     * @param unreadable the number of entries in which the field has an unusable value, such as a string where a number
+     *     is expected
+     * @param key the key of one such entry, preferably an unreadable one, shortened to 100 characters; null if no entry
+     *     was counted
+     * @param value the field's value in that entry, in quotes if it is a string; null if the field is missing there
+     * @param unknown whether none of the examined entries has the field, which suggests a misspelt name
+     * @param nearest for an unknown field, the most similar field name in the first entries; otherwise null
      */
     public record Gap(
             String field,
@@ -63,23 +68,28 @@ public record Hits(
             @Nullable String nearest) {}
 
     /**
-     * The entries found that are equal in the fields of {@link Query#groupBy(String)}.
+     * One row of an aggregation: the matching entries that have the same values in the {@link Query#groupBy(String)}
+     * fields.
      *
-     * @param count how many they are
-     * @param values by the names of {@link Query#columns}: a {@code BigDecimal}, {@code String} or {@code Boolean}, or
-     *     null if no entry of the group has a value there
-     * @param position where the same query can continue behind this group
-     * @param currencies up to five values of each field that names the currency of a sum. A server sends only the
-     *     {@linkplain #mixedCurrencies mixed} ones
+     * @param count the number of entries in the group
+     * @param values the grouping values and aggregates, keyed by the names in {@link Query#columns}. Each is a
+     *     {@code BigDecimal}, {@code String} or {@code Boolean}, or null if no entry in the group has a value in that
+     *     field
+     * @param position the position to pass to {@link Query#after(byte[])} to continue after this group
+     * @param currencies up to five distinct values for each field that names the currency of a summed amount. A server
+     *     sends only the {@linkplain #mixedCurrencies mixed} ones
      */
     public record Group(
             long count, Map<String, @Nullable Object> values, byte[] position, Map<String, List<String>> currencies) {
-        /** A group without currencies. */
+        /** Creates a group without currency information. */
         public Group(long count, Map<String, @Nullable Object> values, byte[] position) {
             this(count, values, position, Map.of());
         }
 
-        /** The currency fields with several values. Unless this is empty, a sum may have added euros to dollars. */
+        /**
+         * Returns the currency fields that have more than one value in this group. Unless the result is empty, a sum
+         * may mix currencies.
+         */
         public Map<String, List<String>> mixedCurrencies() {
             Map<String, List<String>> mixed = new TreeMap<>(currencies);
             mixed.values().removeIf(each -> each.size() < 2);
@@ -93,9 +103,10 @@ public record Hits(
     }
 
     /**
-     * An array, an object or a very long number that {@link Query#select} has taken from a value.
+     * An array, an object or a very long number that {@link Query#select} has extracted from a value, and returns
+     * unparsed.
      *
-     * @param text its JSON
+     * @param text the JSON text
      */
     public record Json(String text) {
         @Override
@@ -105,12 +116,13 @@ public record Hits(
     }
 
     /**
-     * An entry that was found.
+     * An entry that matches a query.
      *
-     * @param sequence of the entry, by which {@link BlockDb#receipt(long)} proves it
-     * @param position where the same query can continue behind this entry
-     * @param revision the entry with its value; null if the page has many or large values, or is sorted without an
-     *     index
+     * @param key the entry's key
+     * @param sequence the entry's sequence, for which {@link BlockDb#receipt(long)} returns an inclusion proof
+     * @param position the position to pass to {@link Query#after(byte[])} to continue after this entry
+     * @param revision the entry with its value; null if the page has many or large values, or was sorted without an
+     *     index. {@link Snapshot#read} returns the entry in either case
      */
     public record Hit(
             byte[] key,

@@ -7,16 +7,16 @@ import java.time.Instant;
 import java.util.regex.Pattern;
 
 /**
- * A legal hold. While it stands, no value that it covers is erased, whenever that was written. {@code equals} compares
- * the prefix by identity. The array is not copied.
+ * A legal hold. Until it is released, no value under the keys that it covers can be erased, whether the value was
+ * written before or after the hold. The prefix array is not copied, and {@code equals} compares it by identity.
  *
- * @param name its name, which no other standing hold has
- * @param table the table that it covers
- * @param prefix it covers the keys that begin with these bytes; empty for all keys
- * @param reason why it was placed
- * @param author who placed it, or an empty string
- * @param timestamp when it was placed, in microseconds since the Unix epoch
- * @param sequence sequence of its entry in {@code _holds}; with shards, in the first ledger
+ * @param name the hold's name, unique among the active holds
+ * @param table the table that the hold covers
+ * @param prefix the prefix of the keys that the hold covers; empty for all keys
+ * @param reason why the hold was placed
+ * @param author who placed the hold, or an empty string
+ * @param timestamp when the hold was placed, in microseconds since the Unix epoch
+ * @param sequence the sequence of the hold's entry in {@code _holds}; with shards, in the ledger of shard 0
  */
 public record Hold(
         String name, TableName table, byte[] prefix, String reason, String author, long timestamp, long sequence) {
@@ -29,7 +29,7 @@ public record Hold(
         }
     }
 
-    /** The {@link #timestamp} as an instant. */
+    /** Returns the {@link #timestamp} as an {@link Instant}. */
     public Instant time() {
         return TimeText.instant(timestamp);
     }

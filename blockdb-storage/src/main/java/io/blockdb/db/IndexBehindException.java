@@ -3,8 +3,8 @@ package io.blockdb.db;
 import java.io.IOException;
 
 /**
- * The index is missing or too far behind the ledger, and a read-only open cannot update it. Opening the database once
- * for writing does. Verifying and reading the ledger work without the index.
+ * Thrown by a read-only database whose index is missing or too far behind the ledger. Open the database once for
+ * writing to update the index. Verification and {@link BlockDb#ledgerEntries} work without it.
  */
 public final class IndexBehindException extends IOException {
     private static final long serialVersionUID = 1L;

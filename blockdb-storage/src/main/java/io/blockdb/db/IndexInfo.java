@@ -7,14 +7,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * An index that was declared.
+ * The definition and build progress of a secondary index.
  *
- * @param fields such as {@code customer.id, date:desc}
- * @param unique whether no two keys may have the same values in the fields
- * @param sequence of the entry in {@code _indexes} that declares it
- * @param indexed how many entries of the ledger it contains, or has passed over
- * @param entries how many entries the ledger has
- * @param bytes its size on disk
+ * @param table the indexed table
+ * @param name the name of the index
+ * @param fields the indexed JSON fields, such as {@code customer.id, date:desc}
+ * @param unique whether no two keys may have the same values in these fields
+ * @param sequence the sequence of the entry in {@code _indexes} that defines the index
+ * @param indexed the number of ledger entries that the index has processed, including those of other tables. The index
+ *     is up to date when this equals {@code entries}
+ * @param entries the number of entries in the ledger
+ * @param bytes the size of the index on disk
  */
 public record IndexInfo(
         TableName table,
@@ -36,9 +39,9 @@ public record IndexInfo(
     }
 
     /**
-     * The fields of an index in their usual form.
+     * Parses the field list of an index, and returns it in canonical form.
      *
-     * @throws IllegalArgumentException if they cannot be read, or if there are too many or the same twice
+     * @throws IllegalArgumentException if the list cannot be parsed, has too many fields, or has a duplicate
      */
     static String fields(String text) {
         List<SortField> fields = SortField.parse(text);

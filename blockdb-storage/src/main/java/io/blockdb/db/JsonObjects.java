@@ -21,13 +21,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts between maps and values in JSON, and loses no digit: {@code JsonObjects.toBytes(Map.of("total", new
- * BigDecimal("19.90")))}. It serves the library and the client.
+ * Converts between Java maps and JSON objects without losing numeric precision: {@code
+ * JsonObjects.toBytes(Map.of("total", new BigDecimal("19.90")))}. It works with both the embedded library and the
+ * client.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class JsonObjects {
-    /** The limit of the parser. It also ends a map that contains itself. */
+    /**
+     * The maximum nesting depth, which equals the parser's limit. It also stops the recursion for a map that contains
+     * itself.
+     */
     private static final int DEPTH_MAX = StreamReadConstraints.DEFAULT_MAX_DEPTH;
 
     private static final int PLAIN_DECIMALS_MAX = 100;
@@ -38,10 +42,12 @@ public final class JsonObjects {
     private JsonObjects() {}
 
     /**
-     * The JSON of a map in UTF-8. The names are sorted, so that a repeated write has the same bytes in every process.
+     * Serialises a map as a JSON object in UTF-8. Field names are sorted, so a repeated write has identical bytes in
+     * every process.
      *
-     * @param object it may have maps, lists, strings, finite numbers, booleans and null
-     * @throws IllegalArgumentException if it has anything else
+     * @param object may contain maps with string keys, lists, strings, finite numbers, booleans and null
+     * @throws IllegalArgumentException if the map contains anything else, contains itself, or has a string with a lone
+     *     surrogate
      */
     public static byte[] toBytes(Map<String, ? extends @Nullable Object> object) {
         StringWriter text = new StringWriter();
@@ -57,7 +63,7 @@ public final class JsonObjects {
         return utf8;
     }
 
-    private static void write(JsonGenerator json, @Nullable Object value, String place, int depth) throws IOException {
+    private static void write(JsonGenerator json, @Nullable Object value, String path, int depth) throws IOException {
         if (depth == DEPTH_MAX) {
             throw new IllegalArgumentException("the value has " + DEPTH_MAX + " levels or more, or contains itself");
         } else if (value instanceof Map<?, ?> map && map.keySet().stream().allMatch(String.class::isInstance)) {
@@ -65,41 +71,41 @@ public final class JsonObjects {
             for (String name :
                     map.keySet().stream().map(String.class::cast).sorted().toList()) {
                 json.writeFieldName(name);
-                write(json, map.get(name), place + "." + name, depth + 1);
+                write(json, map.get(name), path + "." + name, depth + 1);
             }
             json.writeEndObject();
         } else if (value instanceof List<?> list) {
             json.writeStartArray();
             for (Object item : list) {
-                write(json, item, place, depth + 1);
+                write(json, item, path, depth + 1);
             }
             json.writeEndArray();
         } else if (value instanceof Number number) {
-            json.writeNumber(digits(number, place));
+            json.writeNumber(digits(number, path));
         } else if (value == null || value instanceof String || value instanceof Boolean) {
             json.writeObject(value);
         } else {
             throw new IllegalArgumentException(
-                    place + " has a " + value.getClass().getName()
+                    path + " has a " + value.getClass().getName()
                             + ", which JSON cannot hold: convert it to a string, a number, a list, or a map with strings as keys");
         }
     }
 
-    private static String digits(Number number, String place) {
+    private static String digits(Number number, String path) {
         try {
             BigDecimal exact = new BigDecimal(number.toString());
-            // toString would turn 0.00000001 into 1E-8, which diff shows as a change.
+            // Avoid toString, which turns 0.00000001 into 1E-8. A diff would show that as a change.
             return exact.scale() >= 0 && exact.scale() <= PLAIN_DECIMALS_MAX ? exact.toPlainString() : exact.toString();
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException(place + " has the number " + number + ", which JSON cannot hold", e);
+            throw new IllegalArgumentException(path + " has the number " + number + ", which JSON cannot hold", e);
         }
     }
 
     /**
-     * Reads an object as an unmodifiable map. A whole number is a {@code Long} if it fits, and any other number is a
-     * {@code BigDecimal}.
+     * Parses a JSON object in UTF-8 into an unmodifiable map. An integer becomes a {@code Long} if it fits, and any
+     * other number a {@code BigDecimal}. Nested objects become maps, and arrays become lists.
      *
-     * @throws IllegalArgumentException if the value is not exactly one JSON object, or has a name twice
+     * @throws IllegalArgumentException if the value is not exactly one JSON object, or has a duplicate field name
      */
     public static Map<String, @Nullable Object> parse(byte[] utf8) {
         try {
@@ -110,7 +116,8 @@ public final class JsonObjects {
     }
 
     /**
-     * As {@link #parse(byte[])}, with other limits.
+     * Parses a JSON object like {@link #parse(byte[])}, but with the limits of the given factory. Invalid input causes
+     * an {@link IOException}.
      *
      * @hidden
      */

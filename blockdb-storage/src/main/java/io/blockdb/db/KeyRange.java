@@ -4,25 +4,26 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A range of keys, in the order of their unsigned bytes.
+ * A half-open range of keys, in unsigned lexicographic byte order. The arrays are not copied, and {@code equals}
+ * compares them by identity.
  *
- * @param from lower bound, inclusive; null for none
- * @param to upper bound, exclusive; null for none
+ * @param from the lower bound, inclusive; null for no lower bound
+ * @param to the upper bound, exclusive; null for no upper bound
  */
 public record KeyRange(byte @Nullable [] from, byte @Nullable [] to) {
     private static final KeyRange ALL = new KeyRange(null, null);
 
-    /** All keys. */
+    /** Returns the range of all keys. */
     public static KeyRange all() {
         return ALL;
     }
 
-    /** The keys from {@code from}, inclusive, to {@code to}, exclusive. Null means no bound. */
+    /** Returns the range from {@code from}, inclusive, to {@code to}, exclusive. Null leaves that end unbounded. */
     public static KeyRange between(byte @Nullable [] from, byte @Nullable [] to) {
         return new KeyRange(from, to);
     }
 
-    /** The keys that begin with a prefix. */
+    /** Returns the range of all keys that begin with a prefix. An empty prefix matches all keys. */
     public static KeyRange prefix(byte[] prefix) {
         int end = prefix.length;
         while (end > 0 && prefix[end - 1] == (byte) 0xff) {
@@ -31,12 +32,12 @@ public record KeyRange(byte @Nullable [] from, byte @Nullable [] to) {
         if (end == 0) {
             return new KeyRange(prefix.length == 0 ? null : prefix, null);
         }
-        byte[] behind = Arrays.copyOf(prefix, end);
-        behind[end - 1]++;
-        return new KeyRange(prefix, behind);
+        byte[] upperBound = Arrays.copyOf(prefix, end);
+        upperBound[end - 1]++;
+        return new KeyRange(prefix, upperBound);
     }
 
-    /** Whether a key is in the range. */
+    /** Returns whether a key is in this range. */
     public boolean contains(byte[] key) {
         return (from == null || Arrays.compareUnsigned(key, from) >= 0)
                 && (to == null || Arrays.compareUnsigned(key, to) < 0);

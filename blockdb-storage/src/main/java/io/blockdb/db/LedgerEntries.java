@@ -16,50 +16,61 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Iterates over the entries of the ledger in the order of their sequences, including system tables, without using the
- * index. Checks checksums and the chain, but not the hashes of the entries; verify does that.
+ * An iterator over the ledger's entries in sequence order, including those of system tables. It reads the ledger
+ * directly, without the index. It validates checksums and the hash chain, but unlike
+ * {@link BlockDb#verify(VerifyProgress)} not the hashes of the entries.
  *
- * <p>It keeps a file open until it is closed. Threading: one thread at a time; others may write meanwhile.
+ * <p>Call {@link #next} before reading the first entry. Close the iterator, because it keeps a file open.
+ *
+ * <p>Threading: not thread-safe. Other threads may write to the database in the meantime.
  */
 public final class LedgerEntries implements Closeable {
     private final LedgerCursor blocks;
-    /** The first sequence that is left out. */
+    /** The sequence at which the iteration stops, exclusive. */
     private final long end;
 
     private final long timeMicros;
-    private final @Nullable CorruptionException damage;
+    private final @Nullable CorruptionException corruption;
     private @Nullable LedgerBlock block;
     private @Nullable EntryLeaf leaf;
     private @Nullable TableName table;
     private int index;
 
-    /** As {@link BlockDb#ledgerEntries}. */
+    /** Opens an iterator over the published entries with a sequence below {@code end}. */
     static LedgerEntries of(LedgerState state, long end, Environment.Clock clock) throws IOException {
-        VisibilityTracker.PublishedState seen = state.published();
+        VisibilityTracker.PublishedState published = state.published();
         return new LedgerEntries(
                 state.blocksFrom(0),
-                Math.min(end, seen.entries()),
+                Math.min(end, published.entries()),
                 clock.micros(),
-                end > seen.entries() ? state.damage() : null);
+                end > published.entries() ? state.damage() : null);
     }
 
-    /** @param damage where the ledger is damaged, if the caller asked for entries after the damage; else null */
-    LedgerEntries(LedgerCursor blocks, long end, long timeMicros, @Nullable CorruptionException damage) {
+    /**
+     * Creates an iterator over the entries of the given blocks.
+     *
+     * @param corruption the corruption to throw after the last readable block, if the caller requested entries beyond
+     *     it; otherwise null
+     */
+    LedgerEntries(LedgerCursor blocks, long end, long timeMicros, @Nullable CorruptionException corruption) {
         this.blocks = blocks;
         this.end = end;
         this.timeMicros = timeMicros;
-        this.damage = damage;
+        this.corruption = corruption;
     }
 
-    /** When this was opened, in microseconds since the Unix epoch. Entries that expire later count as present. */
+    /**
+     * Returns the time at which this iterator was opened, in microseconds since the Unix epoch. The iterator also
+     * returns expired entries; compare {@link #expiresAt} with this time to recognise them.
+     */
     public long timeMicros() {
         return timeMicros;
     }
 
     /**
-     * Moves to the next entry. Returns false at the end.
+     * Moves to the next entry, or to the first one if the iterator is new. Returns false at the end.
      *
-     * @throws CorruptionException if a block is damaged, or does not follow the previous one
+     * @throws CorruptionException if a block is corrupt, or does not chain to the previous one
      */
     public boolean next() throws IOException {
         LedgerBlock current = block;
@@ -70,8 +81,8 @@ public final class LedgerEntries implements Closeable {
             index = 0;
         }
         if (current == null || current.header().firstSequence() + index >= end) {
-            if (current == null && damage != null) {
-                throw damage;
+            if (current == null && corruption != null) {
+                throw corruption;
             }
             block = null;
             leaf = null;
@@ -99,12 +110,12 @@ public final class LedgerEntries implements Closeable {
         return current;
     }
 
-    /** Sequence of the entry. */
+    /** Returns the current entry's sequence. */
     public long sequence() {
         return currentBlock().header().firstSequence() + index;
     }
 
-    /** The table. */
+    /** Returns the current entry's table. */
     public TableName table() {
         TableName current = table;
         if (current == null) {
@@ -113,22 +124,25 @@ public final class LedgerEntries implements Closeable {
         return current;
     }
 
-    /** The key. Returns a copy. */
+    /** Returns a copy of the current entry's key. */
     public byte[] key() {
         return current().key();
     }
 
-    /** Whether the entry is a delete. */
+    /** Returns whether the current entry is a delete. */
     public boolean isDelete() {
         return current().kind() == EntryLeaf.KIND_DELETE;
     }
 
-    /** When the entry expires, in microseconds since the Unix epoch; 0 if never. */
+    /** Returns the current entry's expiry time in microseconds since the Unix epoch, or 0 if it never expires. */
     public long expiresAt() {
         return current().expiresAt();
     }
 
-    /** The value; empty for a delete. Null if the value was erased, or if values of this table are never shown. */
+    /**
+     * Returns the current entry's value, which is empty for a delete. Returns null if the value was erased, or if the
+     * table's values are {@linkplain TableName#isWithheld withheld}.
+     */
     public byte @Nullable [] value() throws IOException {
         if (table().isWithheld()) {
             return null;
@@ -138,7 +152,7 @@ public final class LedgerEntries implements Closeable {
     }
 
     /**
-     * Parses an entry of {@code _tables}.
+     * Parses the current entry, which must belong to the system table {@code _tables}, as a table definition.
      *
      * @throws IllegalStateException if the entry belongs to another table
      */

@@ -15,10 +15,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The published ledger as a feed. The feed needs no buffer: it reads the ledger itself, and recent blocks come from the
- * operating system's cache.
+ * The source of the change stream (feed): gives access to the published blocks, and notifies listeners of new ones. It
+ * needs no buffer, because it reads the ledger itself, and recent blocks are in the operating system's page cache.
  *
- * <p>Threading: any thread. After the database is closed, reading throws an {@link IOException}.
+ * <p>Threading: thread-safe. After the database is closed, reads throw an {@link IOException}.
  *
  * @hidden
  */
@@ -26,47 +26,49 @@ import org.jspecify.annotations.Nullable;
 public final class LedgerFeed {
     private final LedgerState state;
 
-    /** The feed of an open database. */
+    /** Creates the change stream source for an open database. */
     public LedgerFeed(Engine engine) {
         this.state = engine.state();
     }
 
-    /** The ledger's id, or null if the ledger has no block yet. */
+    /** Returns the ledger's id, or null if the ledger has no block yet. */
     public @Nullable LedgerId ledgerId() {
         return state.ledgerId();
     }
 
-    /** Number of published entries, which is the sequence of the next one. */
+    /** Returns the number of published entries, which is also the sequence of the next one. */
     public long entries() {
         return state.published().entries();
     }
 
     /**
-     * Calls {@code bell} after each publication, in the committing thread. The callback must neither block nor throw.
+     * Registers a listener that runs in the committing thread whenever new blocks are published. The listener must
+     * neither block nor throw.
      */
     public void addBell(Runnable bell) {
         state.publication().addListener(bell);
     }
 
-    /** Stops notifying this listener. A notification may still be in progress. */
+    /** Unregisters a listener. A notification may still be in progress when this returns. */
     public void removeBell(Runnable bell) {
         state.publication().removeListener(bell);
     }
 
     /**
-     * Reads published blocks in order, starting with the one that contains an entry. The caller closes the reader.
+     * Returns a reader of the published blocks, starting with the block that contains an entry. The caller must close
+     * it.
      *
-     * @param sequence sequence of the entry, at most {@link #entries}
-     * @throws IllegalArgumentException if the sequence is greater
+     * @param sequence the entry's sequence, or {@link #entries} to start with the next block to be published
+     * @throws IllegalArgumentException if the sequence is negative, or greater than {@link #entries}
      */
     public FeedReader reader(long sequence) throws IOException {
-        VisibilityTracker.PublishedState seen = state.published();
-        if (sequence < 0 || sequence > seen.entries()) {
+        VisibilityTracker.PublishedState published = state.published();
+        if (sequence < 0 || sequence > published.entries()) {
             throw new IllegalArgumentException(
-                    "entry " + sequence + " is not published: the ledger ends before entry " + seen.entries());
+                    "entry " + sequence + " is not published: the ledger ends before entry " + published.entries());
         }
-        LedgerPoint start = sequence == seen.entries()
-                ? state.ledger().pointAt(seen.blocks())
+        LedgerPoint start = sequence == published.entries()
+                ? state.ledger().pointAt(published.blocks())
                 : state.ledger()
                         .pointAt(
                                 state.ledger().bodyOfSequence(sequence).header().height());
@@ -74,7 +76,7 @@ public final class LedgerFeed {
     }
 
     /**
-     * Hash of the block that contains an entry.
+     * Returns the hash of the block that contains an entry.
      *
      * @throws IllegalArgumentException if the entry is not in the ledger
      */
@@ -83,8 +85,8 @@ public final class LedgerFeed {
     }
 
     /**
-     * Sequences of a key's entries in the index, from {@code from} inclusive to {@code end} exclusive, ascending. Null
-     * if there are more than {@code max}, or if the index cannot be read.
+     * Looks up the sequences of a key's entries in the index, from {@code from}, inclusive, to {@code end}, exclusive.
+     * Returns them in ascending order, or null if there are more than {@code max} or the index is unreadable.
      */
     public long @Nullable [] sequences(TableName table, byte[] key, long from, long end, int max) throws IOException {
         if (!state.index().isReadable()) {
@@ -93,7 +95,7 @@ public final class LedgerFeed {
         long[] descending = new long[16];
         int count = 0;
         try (EntryCursor cursor = state.index().cursor(table)) {
-            for (boolean there = end > from && cursor.seek(key, end - 1); there; there = cursor.next()) {
+            for (boolean valid = end > from && cursor.seek(key, end - 1); valid; valid = cursor.next()) {
                 if (cursor.sequence() < from || !ReadView.isAt(cursor, key)) {
                     break;
                 }
@@ -111,13 +113,16 @@ public final class LedgerFeed {
         return ascending;
     }
 
-    /** Sequence of the entry in {@code _erasures} that erased the value of an entry, or -1. */
+    /**
+     * Returns the sequence of the entry in {@code _erasures} that erased the given entry's value. Returns -1 if the
+     * value is not erased, or the index is unreadable.
+     */
     public long erasedBy(long sequence) throws IOException {
         return state.index().isReadable() ? state.erasedBy(sequence, Long.MAX_VALUE) : -1;
     }
 
     /**
-     * The block that contains an entry, without erased values.
+     * Returns the block that contains an entry, without erased values.
      *
      * @throws IllegalArgumentException if the entry is not published
      */

@@ -18,82 +18,88 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a copy of a ledger leaves another history of it. A member that meets such a history records the two numbers in
- * {@code raft/FORK-N} for shard N, as text with a space between them.
+ * The point at which a local replica diverges from another history of the same ledger. A member that detects a fork in
+ * shard N stores the two numbers in the file {@code raft/FORK-N}, as text separated by a space.
  *
- * @param commonBlocks how many blocks both have
- * @param ownEntries how many entries the copy has after those
+ * @param commonBlocks the number of blocks in the common prefix of both histories
+ * @param ownEntries the number of entries that the local replica has after that prefix
  * @hidden
  */
 @Internal
 public record LedgerFork(long commonBlocks, long ownEntries) {
     private static final Pattern TEXT = Pattern.compile("([0-9]{1,18}) ([0-9]{1,18})\n");
 
-    /** The other history. */
+    /** Looks up block hashes in the other history. */
     @FunctionalInterface
     public interface BlockHashes {
-        /** The hash of the last of its first blocks. */
+        /** Returns the hash of the last of the first {@code blocks} blocks, which has height {@code blocks - 1}. */
         Hash after(long blocks) throws IOException;
     }
 
-    /** Finds the fork by bisection. A block's hash covers all blocks before it. */
+    /**
+     * Finds the longest common prefix of the two histories by binary search. This works because a block's hash covers
+     * all earlier blocks.
+     */
     public static LedgerFork find(Engine own, long otherBlocks, BlockHashes other) throws IOException {
         LedgerPoint head = own.head();
         if (head == null) {
             return new LedgerFork(0, 0);
         }
         long common = 0;
-        for (long most = Math.min(head.blocks(), otherBlocks); common < most; ) {
-            long middle = (common + most + 1) / 2;
+        for (long upperBound = Math.min(head.blocks(), otherBlocks); common < upperBound; ) {
+            long middle = (common + upperBound + 1) / 2;
             if (own.pointAt(middle).lastHash().equals(other.after(middle))) {
                 common = middle;
             } else {
-                most = middle - 1;
+                upperBound = middle - 1;
             }
         }
         return new LedgerFork(common, head.entries() - own.pointAt(common).entries());
     }
 
-    /** The entries of the copy after the fork. The caller closes the result. */
+    /** Returns an iterator over the local replica's entries after the fork. The caller must close it. */
     public LedgerEntries entries(Engine own) throws IOException {
         own.requireWhole();
         return new LedgerEntries(own.blocksFrom(commonBlocks), Long.MAX_VALUE, 0, null);
     }
 
-    /** Passes on, in order, the commands that repeat the copy's erasures and other protections in the other history. */
+    /**
+     * Passes to {@code commands}, in ledger order, the CLI commands that would reapply the local replica's erasures and
+     * other protections after the fork to the other history.
+     */
     public void protections(BlockDb own, Consumer<String> commands) throws IOException {
         if (commonBlocks == 0) {
             return;
         }
         ShardLayout layout = own.shard().layout();
-        boolean first =
+        boolean isFirstShard =
                 layout == null || Objects.equals(layout.ledger(0), own.engine().ledgerId());
-        ForkCommands repeat = new ForkCommands(
+        ForkCommands forkCommands = new ForkCommands(
                 own.snapshotAt(commonBlocks - 1)::get,
                 own.engine().pointAt(commonBlocks).entries());
         try (LedgerEntries entries = entries(own.engine())) {
             while (entries.next()) {
                 TableName table = entries.table();
-                if (table.isSystem() && (first || !ForkCommands.FOR_ALL_SHARDS.contains(table))) {
-                    repeat.of(table, entries.key(), entries.value()).forEach(commands);
+                if (table.isSystem() && (isFirstShard || !ForkCommands.FOR_ALL_SHARDS.contains(table))) {
+                    forkCommands.of(table, entries.key(), entries.value()).forEach(commands);
                 }
             }
         }
     }
 
-    /** What a member has recorded for a shard. Null if there is no record, or a damaged one. */
+    /** Reads the fork that a member has stored for a shard. Returns null if the file is missing or malformed. */
     public static @Nullable LedgerFork read(Path dataDirectory, int shard) throws IOException {
         Matcher text = TEXT.matcher(new String(MemberFiles.read(file(dataDirectory, shard)), UTF_8));
         return text.matches() ? new LedgerFork(Long.parseLong(text.group(1)), Long.parseLong(text.group(2))) : null;
     }
 
-    /** Records the fork of a shard. */
+    /** Stores this fork durably for the given shard. */
     public void write(Path dataDirectory, int shard) throws IOException {
         AtomicOutputFile.writeDurably(
                 file(dataDirectory, shard), (commonBlocks + " " + ownEntries + "\n").getBytes(UTF_8));
     }
 
-    /** Deletes the record of a shard. */
+    /** Deletes the stored fork of a shard, if there is one. */
     public static void delete(Path dataDirectory, int shard) throws IOException {
         MemberFiles.deleteIfExists(file(dataDirectory, shard));
     }

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A transaction waited too long for a key that another one has locked. Nothing was written. Roll the transaction back;
- * it can be run again.
+ * Thrown if a transaction has waited 10 seconds for a lock that another transaction holds. Nothing was written. Roll
+ * the transaction back; it can then be retried.
  */
 public final class LockTimeoutException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -13,9 +13,9 @@ public final class LockTimeoutException extends RuntimeException {
     /**
      * Creates the exception.
      *
-     * @param waiter name of the transaction that waited
-     * @param target what was to be locked
-     * @param holders names of the transactions that have locked it
+     * @param waiter the name of the transaction that timed out
+     * @param target the key or range that it tried to lock
+     * @param holders the names of the transactions that hold the lock
      */
     LockTimeoutException(String waiter, String target, List<String> holders, Duration waited) {
         super(waiter + " waited " + waited.toMillis() + " ms to lock " + target

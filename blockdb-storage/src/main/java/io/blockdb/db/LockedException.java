@@ -5,21 +5,29 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A batch must wait for the end of an open part. Nothing was written. Only shards of a cluster have such parts. The
- * server also gets this exception for a batch that it does not allow to wait for a transaction's lock.
+ * Thrown if a batch conflicts with a prepared cross-shard transaction, and can be retried once that is resolved.
+ * Nothing was written. This occurs only in a sharded cluster. Inside the server, it also signals that a batch which may
+ * not wait has met a transaction's lock.
  */
 public final class LockedException extends RefusedException {
     private static final long serialVersionUID = 1L;
 
     private final transient @Nullable OpenPart holder;
 
-    /** @param holder the oldest part in the way, or null if the batch can be proposed again at once */
+    /**
+     * Creates the exception.
+     *
+     * @param holder the oldest conflicting prepared part; null if the batch can be retried immediately
+     */
     public LockedException(@Nullable OpenPart holder, String message) {
         super(Reason.LOCKED, List.of(), message);
         this.holder = holder;
     }
 
-    /** The oldest part in the way, or null if the batch can be proposed again at once. */
+    /**
+     * Returns the oldest prepared transaction part that conflicts with the batch, or null if the batch can be retried
+     * immediately.
+     */
     public @Nullable OpenPart holder() {
         return holder;
     }

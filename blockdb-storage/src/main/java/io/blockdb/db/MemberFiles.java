@@ -25,35 +25,42 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an operator decides about the data directory of a stopped server. The server acts on it at its next start.
+ * Reads and writes the marker files with which an operator controls a stopped server, such as a request for cluster
+ * recovery. The server acts on them at its next start.
  *
  * @hidden
  */
 @Internal
 public final class MemberFiles {
-    /** Raft keeps its files on the real disk. */
+    /** The real file system. Raft's files are always stored there, whichever environment the database uses. */
     private static final DiskFileSystem DISK = new DiskFileSystem();
 
     private static final String DETACHED = "DETACHED";
-    private static final String UNFINISHED = "quarantine/history.part";
-    private static final List<String> HISTORY =
+    private static final String STAGING_DIRECTORY = "quarantine/history.part";
+    private static final List<String> HISTORY_FILES =
             List.of("ledger", "index", "tree", "keys", "anchors", "shards", MemberList.FILE_NAME);
 
-    /** What a member does at its next start. {@code raft/RECOVER} holds the name in lower case. */
+    /**
+     * The kind of recovery that a member performs at its next start. The file {@code raft/RECOVER} contains the
+     * constant's name in lower case.
+     */
     public enum Recovery {
-        /** The survivors form a new cluster. */
+        /** The surviving members form a new cluster together. */
         TOGETHER,
-        /** This server forms a new cluster without any other. */
+        /** This server forms a new cluster on its own. */
         ALONE,
-        /** This server joins its cluster again. */
+        /** This server rejoins its existing cluster. */
         REJOIN,
-        /** This server's cluster goes on, if it waits for the operator's choice. Otherwise as {@link #ALONE}. */
+        /**
+         * Resolves a split brain in favour of this server's cluster, if that cluster is waiting for the operator's
+         * choice. Otherwise this acts like {@link #ALONE}.
+         */
         CHOSEN
     }
 
     private MemberFiles() {}
 
-    /** The content of a file of a line or two; empty if it does not exist. */
+    /** Reads a small marker file, up to 4,096 bytes. Returns an empty array if the file does not exist. */
     static byte[] read(Path path) throws IOException {
         if (!DISK.exists(path)) {
             return new byte[0];
@@ -74,12 +81,12 @@ public final class MemberFiles {
         }
     }
 
-    /** The URL at which the server has last seen its continuous backup; empty if it has had none. */
+    /** Returns the URL at which the server last saw its continuous backup, or an empty string if it never had one. */
     public static String backupUrl(Path root) throws IOException {
         return new BackupWriterFile(DISK, root).read().url();
     }
 
-    /** Asks for a recovery. */
+    /** Durably requests a recovery at the server's next start, by writing {@code raft/RECOVER}. */
     public static void request(Path root, Recovery recovery) throws IOException {
         if (recovery == Recovery.CHOSEN) {
             recordChoice(root);
@@ -89,10 +96,11 @@ public final class MemberFiles {
     }
 
     /**
-     * Lets the history in a directory go on. That is a break even if its server has prepared none, because only the
-     * other history may have writes, and nothing must be erased before one of its servers joins.
+     * Resolves a split brain in favour of the history in this directory. This always records a recording gap, even if
+     * the server has not prepared one. The other history may be the only one with new writes, and nothing must be
+     * erased before one of its servers joins.
      *
-     * @param head the end of the ledger, with shards of shard 0
+     * @param head the head of the ledger, or of shard 0 if there are shards; null if the ledger has no block
      */
     public static void keepHistory(Path root, @Nullable LedgerPoint head) throws IOException {
         if (head != null && BreaksFile.read(DISK, DataDirectory.raftIn(root)).isEmpty()) {
@@ -102,8 +110,8 @@ public final class MemberFiles {
     }
 
     /**
-     * A server that meets another history prepares a break in {@code raft/}. Either choice loses writes, and makes it
-     * count.
+     * Puts into effect the recording gaps that the server prepared in {@code raft/} on detecting a divergent history.
+     * They apply whichever history the operator chooses, because either choice loses writes.
      */
     private static void recordChoice(Path root) throws IOException {
         for (Break prepared : BreaksFile.read(DISK, DataDirectory.raftIn(root))) {
@@ -111,50 +119,63 @@ public final class MemberFiles {
         }
     }
 
-    /** Whether a directory names the members of a cluster, as that of a member and its restored backup do. */
+    /**
+     * Returns whether a directory contains a cluster's member list, as a member's directory and its restored backup do.
+     */
     public static boolean namesMembers(Path root) throws IOException {
         return has(root, MemberList.FILE_NAME);
     }
 
     /**
-     * The id of the ledger in a data directory, with shards that of shard 0; null if there is none. Changes nothing.
+     * Returns the id of the ledger in a data directory, or of shard 0 if there are shards. Returns null if there is no
+     * ledger. This modifies nothing.
      */
     public static @Nullable LedgerId ledgerId(Path root) throws IOException {
         return has(root, "ledger") ? Ledger.idOf(DISK, root.resolve("ledger")) : null;
     }
 
-    /** Makes a restored directory a copy whose server contacts nobody. */
+    /**
+     * Marks a restored directory as a detached copy, whose server contacts no member, bucket, anchor or signer. This
+     * also deletes its member list.
+     */
     public static void detach(Path root) throws IOException {
         String text = "This is a detached copy. Its server contacts no member, bucket, anchor or signer.\n";
         AtomicOutputFile.writeDurably(root.resolve(DETACHED), text.getBytes(UTF_8));
         deleteIfExists(root.resolve(MemberList.FILE_NAME));
     }
 
-    /** Whether {@link #detach} was called. */
+    /** Returns whether {@link #detach} has marked the directory as a detached copy. */
     public static boolean isDetached(Path root) throws IOException {
         return has(root, DETACHED);
     }
 
-    /** The data directory of a ledger: for {@code shards/N} the one above it, and otherwise the ledger's own. */
+    /**
+     * Returns the data directory that a ledger's directory belongs to: the parent of {@code shards} for
+     * {@code shards/N}, and otherwise the given directory itself.
+     */
     public static Path dataDirectoryOf(Path ledger) {
         Path parent = ledger.toAbsolutePath().normalize().getParent();
         Path above = parent != null && parent.endsWith("shards") ? parent.getParent() : null;
         return above == null ? ledger : above;
     }
 
-    /** Why a directory with shards takes no writes, if it was restored to the past. Otherwise empty. */
+    /**
+     * Returns why a sharded directory rejects writes after a point-in-time restore. Returns an empty string for any
+     * other directory.
+     */
     public static String refusalOfPastShards(Path root) throws IOException {
         return has(root, "shards") ? DataDirectory.refusalOfPast(DISK, root) : "";
     }
 
     /**
-     * Moves the ledgers and the files of Raft into {@code quarantine/}, where they are a data directory that can be
-     * read. The server then joins a cluster as an empty one does, and never forms one. A second call finishes an
-     * interrupted one.
+     * Abandons this directory's history: moves the ledgers and the Raft files into {@code quarantine/}, where they form
+     * a readable data directory. The server then joins a cluster as an empty member does, and never forms one. Calling
+     * this again completes an interrupted move.
      *
-     * @return where they are now
-     * @throws DatabaseInUseException if the server runs
-     * @throws IOException also if a part is a mount point or a symbolic link; nothing was changed then
+     * @return the directory that now contains the abandoned history
+     * @throws DatabaseInUseException if the server is running
+     * @throws IOException if moving fails. If one of the directories is a mount point or a symbolic link, nothing was
+     *     changed
      */
     public static Path giveUpHistory(Path root) throws IOException {
         try (DirectoryLock lock = DirectoryLock.exclusive(DISK, root)) {
@@ -164,44 +185,48 @@ public final class MemberFiles {
             Volumes.requireMovable(
                     DISK,
                     root,
-                    Stream.concat(HISTORY.stream(), Stream.of("raft", "quarantine"))
+                    Stream.concat(HISTORY_FILES.stream(), Stream.of("raft", "quarantine"))
                             .toList(),
                     "Keep this directory as it is, and start a server with an empty one and --join");
             recordChoice(root);
-            Path part = root.resolve(UNFINISHED);
-            DISK.createDirectories(part);
+            Path stagingDirectory = root.resolve(STAGING_DIRECTORY);
+            DISK.createDirectories(stagingDirectory);
             DISK.syncDirectory(root.resolve("quarantine"));
             DISK.syncDirectory(root);
-            for (String name : HISTORY) {
+            for (String name : HISTORY_FILES) {
                 if (DISK.exists(root.resolve(name))) {
-                    DISK.move(root.resolve(name), part.resolve(name));
+                    DISK.move(root.resolve(name), stagingDirectory.resolve(name));
                 }
             }
-            if (!DISK.exists(DataDirectory.raftIn(part))) {
+            if (!DISK.exists(DataDirectory.raftIn(stagingDirectory))) {
                 DISK.createDirectories(DataDirectory.raftIn(root));
-                DISK.move(DataDirectory.raftIn(root), DataDirectory.raftIn(part));
+                DISK.move(DataDirectory.raftIn(root), DataDirectory.raftIn(stagingDirectory));
             }
             DISK.createDirectories(DataDirectory.raftIn(root));
-            // The mark of a member keeps writers out of both directories. A recovery fills in an empty one.
-            Path peer = DataDirectory.memberMarkIn(part);
-            byte[] id = read(peer);
-            AtomicOutputFile.writeDurably(peer, id);
+            // The member marker prevents standalone writes to both directories. If it is empty, recovery fills in the
+            // id.
+            Path memberMarker = DataDirectory.memberMarkIn(stagingDirectory);
+            byte[] id = read(memberMarker);
+            AtomicOutputFile.writeDurably(memberMarker, id);
             AtomicOutputFile.writeDurably(DataDirectory.memberMarkIn(root), id);
             request(root, Recovery.REJOIN);
-            DISK.syncDirectory(part);
+            DISK.syncDirectory(stagingDirectory);
             DISK.syncDirectory(root);
-            Path kept = part;
-            for (int n = 1; DISK.exists(kept); n++) {
-                kept = part.resolveSibling("history-" + n);
+            Path destination = stagingDirectory;
+            for (int n = 1; DISK.exists(destination); n++) {
+                destination = stagingDirectory.resolveSibling("history-" + n);
             }
-            DISK.move(part, kept);
+            DISK.move(stagingDirectory, destination);
             DISK.syncDirectory(root.resolve("quarantine"));
-            return kept;
+            return destination;
         }
     }
 
-    /** Whether {@link #giveUpHistory} was interrupted. No server may start then. */
+    /**
+     * Returns whether {@link #giveUpHistory} was interrupted. No server may start in the directory until that move is
+     * completed.
+     */
     public static boolean isHalfMoved(Path root) throws IOException {
-        return has(root, UNFINISHED);
+        return has(root, STAGING_DIRECTORY);
     }
 }

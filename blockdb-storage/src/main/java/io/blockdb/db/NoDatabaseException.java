@@ -2,7 +2,7 @@ package io.blockdb.db;
 
 import java.io.IOException;
 
-/** The directory contains no database, and the options forbid creating one. */
+/** Thrown if a directory contains no database, and the options forbid creating one. */
 public final class NoDatabaseException extends IOException {
     private static final long serialVersionUID = 1L;
 

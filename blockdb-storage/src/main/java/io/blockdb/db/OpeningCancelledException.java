@@ -3,7 +3,7 @@ package io.blockdb.db;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
 
-/** The caller cancelled the opening of a database ({@link Options#withOpeningCancelled}). */
+/** Thrown if opening a database was cancelled through {@link Options#withOpeningCancelled}. */
 public final class OpeningCancelledException extends IOException {
     private static final long serialVersionUID = 1;
 

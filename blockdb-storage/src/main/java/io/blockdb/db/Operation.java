@@ -22,17 +22,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One operation of a batch. Clients use puts and deletes; the other operations write to system tables.
+ * One operation of a batch. Clients use puts and deletes, and all other operations write to system tables.
  *
  * @hidden
  */
 @Internal
 public sealed interface Operation {
     /**
-     * Puts a key.
+     * Writes a value under a key.
      *
-     * @param expiresAt when the entry expires, in microseconds since the Unix epoch; 0 if never. Only for versioned
-     *     tables
+     * @param expiresAt the entry's expiry time, in microseconds since the Unix epoch; 0 if it never expires. Only
+     *     versioned tables support expiry
      */
     record Put(TableName table, byte[] key, byte[] value, long expiresAt) implements Operation {}
 
@@ -42,22 +42,25 @@ public sealed interface Operation {
     /** Creates a table. */
     record CreateTable(TableName table, TablePolicy policy, boolean erasable) implements Operation {}
 
-    /** Sets whether values written to a table from now on can be erased. */
+    /** Sets whether a table's future values are salted, and therefore erasable. */
     record AlterTable(TableName table, boolean erasable) implements Operation {}
 
-    /**
-     * Changes the {@link RetentionRule} of a table. A period is in seconds, 0 for none, or {@link #UNCHANGED}.
-     */
+    /** Changes a table's {@link RetentionRule}. Each period is in seconds, 0 for none, or {@link #UNCHANGED}. */
     record SetRetention(TableName table, long keep, long eraseAfter) implements Operation {
-        /** In place of a period: it stays as it is. */
+        /** The value of a period that this operation leaves as it is. */
         public static final long UNCHANGED = -1;
 
-        /** @throws IllegalArgumentException if a period is not valid, or the two contradict each other */
+        /**
+         * Validates the periods.
+         *
+         * @throws IllegalArgumentException if a period is out of range, or {@code eraseAfter} is shorter than
+         *     {@code keep}
+         */
         public SetRetention {
             RetentionRule unused = changed(RetentionRule.NONE, keep, eraseAfter);
         }
 
-        /** The change of the periods that are not null. */
+        /** Creates an operation that sets the given periods. A null period stays unchanged. */
         public static SetRetention of(TableName table, @Nullable Duration keep, @Nullable Duration eraseAfter) {
             return new SetRetention(
                     table,
@@ -65,7 +68,12 @@ public sealed interface Operation {
                     eraseAfter == null ? UNCHANGED : RetentionRule.seconds(eraseAfter));
         }
 
-        /** @throws IllegalArgumentException if the periods would contradict each other */
+        /**
+         * Returns the retention rule that results from applying this change to {@code rule}.
+         *
+         * @throws IllegalArgumentException if the resulting erase-after period would be shorter than the minimum
+         *     retention period
+         */
         public RetentionRule appliedTo(RetentionRule rule) {
             return changed(rule, keep, eraseAfter);
         }
@@ -77,11 +85,16 @@ public sealed interface Operation {
         }
     }
 
-    /** Places a {@link Hold}. */
+    /** Places a legal {@link Hold}. */
     record PlaceHold(String name, TableName table, byte[] prefix, String reason) implements Operation {
         private static final int PREFIX_LENGTH_MAX = 1024;
 
-        /** @throws IllegalArgumentException if the name, the prefix or the reason is not valid */
+        /**
+         * Validates the hold.
+         *
+         * @throws IllegalArgumentException if the name or the reason is invalid, the reason is blank, or the prefix
+         *     exceeds 1,024 bytes
+         */
         public PlaceHold {
             Hold.checkName(name);
             SystemTables.checkText("reason", reason);
@@ -95,9 +108,13 @@ public sealed interface Operation {
         }
     }
 
-    /** Releases a {@link Hold}. The reason may be empty. */
+    /** Releases a legal {@link Hold}. The reason may be empty. */
     record ReleaseHold(String name, String reason) implements Operation {
-        /** @throws IllegalArgumentException if the name or the reason is not valid */
+        /**
+         * Validates the release.
+         *
+         * @throws IllegalArgumentException if the name or the reason is invalid
+         */
         public ReleaseHold {
             Hold.checkName(name);
             SystemTables.checkText("reason", reason);
@@ -105,13 +122,13 @@ public sealed interface Operation {
     }
 
     /**
-     * Records how far the old values of a table are erased, in one batch with the erasures.
+     * Records the progress of age-based erasure in a table, in the same batch as the erasures.
      *
-     * @param rule sequence of the entry in {@code _retention} that asks for them. The batch is refused if there is a
-     *     newer one
-     * @param next the first sequence that was not looked at
-     * @param held the first sequence that was left out because of a hold, or -1
-     * @param seen how many entries the ledger had when the holds were read
+     * @param rule the sequence of the entry in {@code _retention} that requires the erasures. The batch is rejected if
+     *     the table has a newer one
+     * @param next the first sequence that has not been examined
+     * @param held the first sequence that was skipped because of a legal hold, or -1 if there is none
+     * @param seen the number of ledger entries at the time when the holds were read
      */
     record Sweep(TableName table, long rule, long next, long held, long seen) implements Operation {}
 
@@ -121,7 +138,11 @@ public sealed interface Operation {
      * @param node name of the node that owns the key, at most 4,096 bytes of UTF-8
      */
     record AddKey(VerifierKey key, String node) implements Operation {
-        /** @throws IllegalArgumentException if the node's name is too long or not valid Unicode */
+        /**
+         * Validates the node's name.
+         *
+         * @throws IllegalArgumentException if the name is too long or not valid Unicode
+         */
         public AddKey {
             SystemTables.checkText("node", node);
         }
@@ -133,46 +154,62 @@ public sealed interface Operation {
      * @param node name of the node that owns the key, as given when the key was added
      */
     record RetireKey(VerifierKey key, String node) implements Operation {
-        /** @throws IllegalArgumentException if the node's name is too long or not valid Unicode */
+        /**
+         * Validates the node's name.
+         *
+         * @throws IllegalArgumentException if the name is too long or not valid Unicode
+         */
         public RetireKey {
             SystemTables.checkText("node", node);
         }
     }
 
     /**
-     * Records that the salted value of an entry is erased.
+     * Records the erasure of the value of the entry with this sequence. The value must be salted.
      *
      * @param reason why the value is erased, at most 4,096 bytes of UTF-8
      */
     record Erase(long sequence, String reason) implements Operation {
-        /** @throws IllegalArgumentException if the reason is too long or not valid Unicode */
+        /**
+         * Validates the reason.
+         *
+         * @throws IllegalArgumentException if the reason is too long or not valid Unicode
+         */
         public Erase {
             SystemTables.checkText("reason", reason);
         }
     }
 
     /**
-     * Raises the level of the rules that decide later proposals.
+     * Raises the ledger's feature version (level), which selects the rules for validating later writes.
      *
-     * @param writer name and version of the program that raises the level, at most 4,096 bytes of UTF-8
+     * @param writer the name and version of the program that raises it, at most 4,096 bytes of UTF-8
      */
     record RaiseLevel(int level, String writer) implements Operation {
-        /** @throws IllegalArgumentException if the writer's name is too long or not valid Unicode */
+        /**
+         * Validates the writer's name.
+         *
+         * @throws IllegalArgumentException if the name is too long or not valid Unicode
+         */
         public RaiseLevel {
             SystemTables.checkText("writer", writer);
         }
     }
 
     /**
-     * Records how a transaction has ended. That is final.
+     * Records that a transaction committed or aborted. The outcome is final.
      *
-     * @param transaction its id: 1 to 128 printable ASCII characters without spaces
-     * @param reason why it was aborted, at most 4,096 bytes of UTF-8; empty if it was committed
+     * @param transaction the transaction's id: 1 to 128 printable ASCII characters without spaces
+     * @param reason why the transaction was aborted, at most 4,096 bytes of UTF-8; empty if it committed
      */
     record EndTransaction(String transaction, boolean committed, String reason) implements Operation {
         private static final Pattern ID = Pattern.compile("[!-~]{1,128}");
 
-        /** @throws IllegalArgumentException if the id or the reason is not valid */
+        /**
+         * Validates the id and the reason.
+         *
+         * @throws IllegalArgumentException if either is invalid
+         */
         public EndTransaction {
             checkId(transaction);
             SystemTables.checkText("reason", reason);
@@ -186,59 +223,82 @@ public sealed interface Operation {
         }
     }
 
-    /** Writes an entry of {@code _breaks}, unless its key has one. It is the only operation of its batch. */
+    /**
+     * Writes a recording gap (break) to {@code _breaks}, unless its key already exists there. It must be the only
+     * operation of its batch.
+     */
     record RecordBreak(byte[] key, byte[] value) implements Operation {}
 
-    /** Switches the proofs of state of a table on or off. */
+    /** Enables or disables state proofs for a table. */
     record SetProved(TableName table, boolean proved) implements Operation {}
 
     /**
-     * Sets what a table requires of the values that are written from now on.
+     * Sets the constraint (rule) that a table's future values must satisfy.
      *
-     * @param condition as in a search, at most 4,096 bytes of UTF-8; empty for nothing. Only the proposer parses it
+     * @param condition a condition in query syntax, at most 4,096 bytes of UTF-8; empty to remove the constraint. Only
+     *     the proposing member parses it
      */
     record SetRule(TableName table, String condition) implements Operation {
-        /** @throws IllegalArgumentException if the condition is too long or not valid Unicode */
+        /**
+         * Strips white space from both ends of the condition, and validates its length and encoding.
+         *
+         * @throws IllegalArgumentException if the condition is too long or not valid Unicode
+         */
         public SetRule {
             condition = condition.strip();
             SystemTables.checkText("the rule", condition);
         }
     }
 
-    /** Sets whether a table that was not created takes writes. */
+    /** Sets whether tables accept writes without having been created. */
     record SetImplicitTables(boolean allowed) implements Operation {}
 
-    /** Records the root of a proved table. */
+    /** Records the Merkle root of a proved table's state, against which state proofs are checked. */
     record AddRoot(TableName table, StateRoot root) implements Operation {}
 
-    /** Records the totals of a table, unless it has some for that block. It is the only operation of its batch. */
+    /**
+     * Records a table's cumulative entry and key counts at a block, unless they are already recorded for that block. It
+     * must be the only operation of its batch.
+     */
     record AddTotals(TableName table, Totals totals) implements Operation {}
 
-    /** Makes this ledger one of the shards of a cluster. That is final. */
+    /** Makes this ledger one of the shards of a cluster. This cannot be undone. */
     record DeclareShards(ShardLayout layout) implements Operation {}
 
-    /** A step of two-phase commit. It is the last operation of its batch. */
+    /** A phase of two-phase commit in one ledger. It must be the last operation of its batch. */
     sealed interface Step extends Operation {
-        /** The id of the transaction, as in {@link EndTransaction}. */
+        /** Returns the transaction's id, which has the format described in {@link EndTransaction}. */
         String transaction();
     }
 
     /**
-     * Opens a part: the other operations of the batch are decided and stored, but take no effect yet.
+     * Prepares a participant's part of a transaction. The batch's other operations are validated and stored, but do not
+     * take effect yet.
      *
-     * @param home the ledger that will decide the transaction
-     * @param age when the transaction first began, in microseconds since the Unix epoch
+     * @param home the ledger that will store the transaction's commit record
+     * @param age when the transaction's first attempt began, in microseconds since the Unix epoch
      */
     record Prepare(String transaction, LedgerId home, long age) implements Step {
-        /** @throws IllegalArgumentException if the id is not valid */
+        /**
+         * Validates the transaction id.
+         *
+         * @throws IllegalArgumentException if the id is invalid
+         */
         public Prepare {
             EndTransaction.checkId(transaction);
         }
     }
 
-    /** Commits a transaction in its home ledger, with the other operations of the batch. All parts must be open. */
+    /**
+     * Writes a transaction's commit record to its home ledger, atomically with the batch's other operations. All parts
+     * in the other shards must already be prepared.
+     */
     record Decide(String transaction, List<CommitRecord.Part> parts) implements Step {
-        /** @throws IllegalArgumentException if the id is not valid, or if there are too many parts */
+        /**
+         * Validates the transaction id, and copies the list.
+         *
+         * @throws IllegalArgumentException if the id is invalid, or there are too many parts
+         */
         public Decide {
             EndTransaction.checkId(transaction);
             parts = List.copyOf(parts);
@@ -249,16 +309,20 @@ public sealed interface Operation {
     }
 
     /**
-     * Ends a part. It is the only operation of its batch.
+     * Resolves a prepared part, by applying or discarding its writes. It must be the only operation of its batch.
      *
-     * @param decision sequence of the decision to commit, in the home ledger; {@link #ABORTED} if there never will be
-     *     one
+     * @param decision the sequence of the commit record in the home ledger, or {@link #ABORTED} if the transaction will
+     *     never commit
      */
     record EndPart(String transaction, long decision) implements Step {
-        /** In place of a decision: the part writes nothing. */
+        /** The value of {@code decision} for an aborted transaction, whose part writes nothing. */
         public static final long ABORTED = -1;
 
-        /** @throws IllegalArgumentException if the id or the decision is not valid */
+        /**
+         * Validates the transaction id and the decision.
+         *
+         * @throws IllegalArgumentException if either is invalid
+         */
         public EndPart {
             EndTransaction.checkId(transaction);
             if (decision < ABORTED || decision > EntryLeaf.NUMBER_MAX) {
@@ -268,14 +332,18 @@ public sealed interface Operation {
     }
 
     /**
-     * Declares an index of a table.
+     * Creates a secondary index on a table.
      *
-     * @param name 1 to 64 letters, digits, - and _, in ASCII
-     * @param fields such as {@code customer.id, date:desc}, at most 4,096 bytes of UTF-8
-     * @param unique whether a write is refused if another key has the same values in these fields
+     * @param name 1 to 64 ASCII letters, digits, hyphens and underscores
+     * @param fields the indexed fields, such as {@code customer.id, date:desc}; at most 4,096 bytes of UTF-8
+     * @param unique whether a write is rejected if another key has the same values in these fields
      */
     record CreateIndex(TableName table, String name, String fields, boolean unique) implements Operation {
-        /** @throws IllegalArgumentException if the name or the fields are not valid */
+        /**
+         * Validates the definition, and converts the fields to canonical form.
+         *
+         * @throws IllegalArgumentException if the name or the fields are invalid
+         */
         public CreateIndex {
             IndexInfo.checkName(name);
             SystemTables.checkText("fields", fields);
@@ -283,9 +351,13 @@ public sealed interface Operation {
         }
     }
 
-    /** Deletes an index of a table. */
+    /** Drops a secondary index of a table. */
     record DeleteIndex(TableName table, String name) implements Operation {
-        /** @throws IllegalArgumentException if the name is not valid */
+        /**
+         * Validates the name of the index.
+         *
+         * @throws IllegalArgumentException if the name is invalid
+         */
         public DeleteIndex {
             IndexInfo.checkName(name);
         }
@@ -293,7 +365,11 @@ public sealed interface Operation {
 
     /** Adds a principal. Its id must be new, and no active principal may have the same name. */
     record AddPrincipal(Principal principal) implements Operation {
-        /** @throws IllegalArgumentException if the principal is a removed one */
+        /**
+         * Checks that the principal is active.
+         *
+         * @throws IllegalArgumentException if the principal is marked as removed
+         */
         public AddPrincipal {
             if (!principal.active()) {
                 throw new IllegalArgumentException("a principal that is added is not removed");
@@ -309,19 +385,22 @@ public sealed interface Operation {
      * @param revoked grants to remove; those that the principal does not have are ignored
      */
     record ChangeGrants(String principal, List<Grant> granted, List<Grant> revoked) implements Operation {
-        /** Copies the lists. */
         public ChangeGrants {
             granted = List.copyOf(granted);
             revoked = List.copyOf(revoked);
         }
     }
 
-    /** Removes a principal for good. Its credentials must be erased in the same batch or an earlier one. */
+    /** Removes a principal permanently. Its credentials must be erased in the same batch or an earlier one. */
     record RemovePrincipal(String principal) implements Operation {}
 
     /** Adds an API token of a principal. {@link SetToken} sets its secret. */
     record AddToken(ApiToken token) implements Operation {
-        /** @throws IllegalArgumentException if the token is a revoked one */
+        /**
+         * Checks that the token is active.
+         *
+         * @throws IllegalArgumentException if the token is marked as revoked
+         */
         public AddToken {
             if (!token.active()) {
                 throw new IllegalArgumentException("a token that is added is not revoked");
@@ -329,29 +408,30 @@ public sealed interface Operation {
         }
     }
 
-    /** Revokes an API token for good. Its credential must be erased in the same batch or an earlier one. */
+    /** Revokes an API token permanently. Its credential must be erased in the same batch or an earlier one. */
     record RevokeToken(String principal, String token) implements Operation {}
 
     /**
-     * Sets the password of a principal. The entry needs a salt. A previous password must be erased in the same batch or
-     * an earlier one.
+     * Stores a principal's password hash. The entry must be salted, so that it can be erased. A previous password must
+     * be erased in the same batch or an earlier one.
      */
     record SetPassword(String principal, PasswordHash hash) implements Operation {}
 
-    /** Sets the SHA-256 of an API token's secret. The entry needs a salt. */
+    /** Stores the SHA-256 of an API token's secret. The entry must be salted, so that it can be erased. */
     record SetToken(String principal, String token, byte[] digest) implements Operation {}
 
-    /** Links a principal to an account of single sign-on. The entry needs a salt. */
+    /** Links a principal to a single sign-on account. The entry must be salted, so that it can be erased. */
     record SetIdentity(String principal, Identity identity) implements Operation {}
 
     /**
-     * As {@link AddPrincipal}, unless a principal was added or changed since the proposer has looked for an identity.
-     * No rule may read an erasable value, so only this keeps two members from adding the same person.
+     * Adds a principal, provided that no principal was added or changed since the proposer searched for its single
+     * sign-on identity. Identities are erasable values, which validation must not read. This check is therefore the
+     * only thing that stops two members from adding the same person.
      *
-     * @param entries how many entries the ledger had then
+     * @param entries the number of ledger entries at the time of that search
      */
     record AddIfUnchanged(AddPrincipal add, long entries) implements Operation {}
 
-    /** Makes a principal a group. The same batch must add that principal. */
+    /** Marks a principal as representing a single sign-on group. The same batch must add that principal. */
     record SetGroup(String principal, Group group) implements Operation {}
 }

@@ -14,13 +14,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of an open database. Immutable; each {@code with…} method returns a changed copy. Sizes are in bytes.
- *
+ * The settings for opening a database. Each {@code with…} method returns a modified copy, and throws
+ * {@link IllegalArgumentException} if the value is out of range. Sizes are in bytes.
  * <pre>{@code
  * Options options = Options.defaults().withMemtableSizeLimit(16 << 20).withWalSyncIntervalMillis(1000);
  * }</pre>
  *
- * <p>Threading: any thread.
+ * <p>Threading: immutable and thread-safe.
  */
 public final class Options implements Cloneable {
     static {
@@ -65,12 +65,15 @@ public final class Options implements Cloneable {
 
     private Options() {}
 
-    /** The defaults: create a missing database, sync each write before it returns, 64 MB memtables. */
+    /**
+     * Returns the default options. They create a missing database, sync each write before it returns, and use memtables
+     * of 64 MiB.
+     */
     public static Options defaults() {
         return DEFAULTS;
     }
 
-    /** A copy that a {@code with…} method may change. */
+    /** Returns a shallow copy, which a {@code with…} method modifies before returning it. */
     private Options copy() {
         try {
             return (Options) clone();
@@ -119,24 +122,27 @@ public final class Options implements Cloneable {
         }
     }
 
-    /** Whether to create a database in a missing or empty directory. */
+    /** Returns whether opening creates a database in a missing or empty directory. Default: true. */
     public boolean createIfMissing() {
         return createIfMissing;
     }
 
-    /** A copy with {@link #createIfMissing} set. */
+    /** Returns a copy that sets whether opening creates a database in a missing or empty directory. Default: true. */
     public Options withCreateIfMissing(boolean value) {
         Options copy = copy();
         copy.createIfMissing = value;
         return copy.checked();
     }
 
-    /** Whether to open the database without changing any file. */
+    /**
+     * Returns whether the database is opened read-only. A read-only database modifies no file, and can be open while
+     * another process writes. Default: false.
+     */
     public boolean readOnly() {
         return readOnly;
     }
 
-    /** A copy with {@link #readOnly} set. */
+    /** Returns a copy that sets whether the database is opened read-only; see {@link #readOnly}. Default: false. */
     public Options withReadOnly(boolean value) {
         Options copy = copy();
         copy.readOnly = value;
@@ -144,26 +150,37 @@ public final class Options implements Cloneable {
     }
 
     /**
-     * Milliseconds between syncs. With 0, the default, each write is on disk before it returns. Otherwise a power
-     * failure can lose the writes of that many milliseconds, although they have returned.
+     * Returns the interval between syncs of the write-ahead log, in milliseconds. With 0, the default, each write is
+     * synced to disk before it returns. With a positive interval, writes return without waiting for a sync. They
+     * survive a process crash, but a power failure can lose those of the last interval.
      */
     public long walSyncIntervalMillis() {
         return walSyncIntervalMillis;
     }
 
-    /** A copy with {@link #walSyncIntervalMillis} set. */
+    /**
+     * Returns a copy that sets the interval between syncs of the write-ahead log, in milliseconds. The default, 0,
+     * syncs each write before it returns. A positive interval trades durability for speed; see
+     * {@link #walSyncIntervalMillis}.
+     */
     public Options withWalSyncIntervalMillis(long value) {
         Options copy = copy();
         copy.walSyncIntervalMillis = value;
         return copy.checked();
     }
 
-    /** The most entries of one block, unless a single batch has more; 1 to 100,000. */
+    /**
+     * Returns the maximum number of entries that group commit puts into one block. A single larger batch still gets one
+     * block. Default: 1,000.
+     */
     public int blockchainBatchSize() {
         return blockchainBatchSize;
     }
 
-    /** A copy with {@link #blockchainBatchSize} set. */
+    /**
+     * Returns a copy that sets the maximum number of entries that group commit puts into one block: 1 to 100,000.
+     * Default: 1,000.
+     */
     public Options withBlockchainBatchSize(int value) {
         Options copy = copy();
         copy.blockchainBatchSize = value;
@@ -171,61 +188,71 @@ public final class Options implements Cloneable {
     }
 
     /**
-     * Memory for recent entries. When it is full, or other databases need the memory, they are flushed to an SSTable.
+     * Returns the size limit of the memtable (write buffer), in bytes. The memtable is flushed to an SSTable when it is
+     * full, or earlier if other databases need the memory. Default: 64 MiB.
      */
     public long memtableSizeLimit() {
         return memtableSizeLimit;
     }
 
-    /** A copy with {@link #memtableSizeLimit} set. */
+    /**
+     * Returns a copy that sets the size limit of the memtable (write buffer), in bytes: 4 KiB to 16 GiB. Default: 64
+     * MiB.
+     */
     public Options withMemtableSizeLimit(long value) {
         Options copy = copy();
         copy.memtableSizeLimit = value;
         return copy.checked();
     }
 
-    /** How many memtables may wait to be flushed before writers have to wait. */
+    /** Returns how many full memtables may await flushing before writes stall. Default: 4. */
     public int memtablesMax() {
         return memtablesMax;
     }
 
-    /** A copy with {@link #memtablesMax} set. */
+    /** Returns a copy that sets how many full memtables may await flushing before writes stall: 1 to 64. Default: 4. */
     public Options withMemtablesMax(int value) {
         Options copy = copy();
         copy.memtablesMax = value;
         return copy.checked();
     }
 
-    /** Number of level-0 SSTables that starts a compaction; at least 2. Many reads start one earlier. */
+    /**
+     * Returns the number of level-0 SSTables that triggers a compaction. Heavy read traffic triggers one earlier.
+     * Default: 4.
+     */
     public int compactionThreshold() {
         return compactionThreshold;
     }
 
-    /** A copy with {@link #compactionThreshold} set. */
+    /** Returns a copy that sets the number of level-0 SSTables that triggers a compaction: 2 to 100. Default: 4. */
     public Options withCompactionThreshold(int value) {
         Options copy = copy();
         copy.compactionThreshold = value;
         return copy.checked();
     }
 
-    /** Approximate size of the SSTables that a compaction writes. */
+    /** Returns the target size of the SSTables that compaction writes, in bytes. Default: 64 MiB. */
     public long sstableSize() {
         return sstableSize;
     }
 
-    /** A copy with {@link #sstableSize} set. */
+    /**
+     * Returns a copy that sets the target size of the SSTables that compaction writes, in bytes: 4 KiB to 1 GiB.
+     * Default: 64 MiB.
+     */
     public Options withSstableSize(long value) {
         Options copy = copy();
         copy.sstableSize = value;
         return copy.checked();
     }
 
-    /** The most SSTables that are kept open. */
+    /** Returns the maximum number of SSTables that are kept open. Default: 512. */
     public int openSstablesMax() {
         return openSstablesMax;
     }
 
-    /** A copy with {@link #openSstablesMax} set. */
+    /** Returns a copy that sets the maximum number of SSTables that are kept open, at least 1. Default: 512. */
     public Options withOpenSstablesMax(int value) {
         Options copy = copy();
         copy.openSstablesMax = value;
@@ -233,61 +260,78 @@ public final class Options implements Cloneable {
     }
 
     /**
-     * The most memory for cached pages of SSTables. The cache is smaller if those of all databases exceed the budget.
+     * Returns the maximum size of the cache for SSTable pages, in bytes. The cache is smaller if the caches of all
+     * databases together would exceed the process's memory budget. Default: 64 MiB.
      */
     public long pageCacheSize() {
         return pageCacheSize;
     }
 
-    /** A copy with {@link #pageCacheSize} set. */
+    /**
+     * Returns a copy that sets the maximum size of the cache for SSTable pages, in bytes; see {@link #pageCacheSize}.
+     * Default: 64 MiB.
+     */
     public Options withPageCacheSize(long value) {
         Options copy = copy();
         copy.pageCacheSize = value;
         return copy.checked();
     }
 
-    /** Size of the ledger's segment files. */
+    /**
+     * Returns the size in bytes at which a ledger segment file is sealed and a new one is started. Default: 128 MiB.
+     */
     public long segmentSize() {
         return segmentSize;
     }
 
-    /** A copy with {@link #segmentSize} set. */
+    /** Returns a copy that sets the size of the ledger's segment files, in bytes: 4 KiB to 4 GiB. Default: 128 MiB. */
     public Options withSegmentSize(long value) {
         Options copy = copy();
         copy.segmentSize = value;
         return copy.checked();
     }
 
-    /** Whether full segments are packed in the background. Default: {@link Packing#AUTO}. */
+    /**
+     * Returns whether sealed ledger segments are compressed (packed) in the background. Default: {@link Packing#AUTO}.
+     */
     public Packing packing() {
         return packing;
     }
 
-    /** A copy with {@link #packing} set. */
+    /**
+     * Returns a copy that sets whether sealed ledger segments are compressed (packed) in the background. Default:
+     * {@link Packing#AUTO}.
+     */
     public Options withPacking(Packing value) {
         Options copy = copy();
         copy.packing = Objects.requireNonNull(value, "packing");
         return copy.checked();
     }
 
-    /** The most ledger segments that are kept open. */
+    /** Returns the maximum number of ledger segments that are kept open. Default: 128. */
     public int openSegmentsMax() {
         return openSegmentsMax;
     }
 
-    /** A copy with {@link #openSegmentsMax} set. */
+    /** Returns a copy that sets the maximum number of ledger segments that are kept open, at least 2. Default: 128. */
     public Options withOpenSegmentsMax(int value) {
         Options copy = copy();
         copy.openSegmentsMax = value;
         return copy.checked();
     }
 
-    /** Values up to this size are also stored in the index; larger ones only in the ledger. */
+    /**
+     * Returns the size limit in bytes for values that are also stored inline in the index, which saves a ledger read.
+     * Larger values are stored only in the ledger. Default: 512.
+     */
     public int inlineValueLimit() {
         return inlineValueLimit;
     }
 
-    /** A copy with {@link #inlineValueLimit} set. */
+    /**
+     * Returns a copy that sets the size limit in bytes for values that are also stored inline in the index: 0 to 64
+     * KiB. Default: 512.
+     */
     public Options withInlineValueLimit(int value) {
         Options copy = copy();
         copy.inlineValueLimit = value;
@@ -295,14 +339,17 @@ public final class Options implements Cloneable {
     }
 
     /**
-     * Free disk space that writes do not use, in addition to the space needed to flush the memtables. It keeps the disk
-     * from filling up.
+     * Returns the disk space in bytes that writes leave free, in addition to the space needed to flush the memtables.
+     * It keeps the disk from filling up completely. Default: 4 MiB.
      */
     public long diskReserve() {
         return diskReserve;
     }
 
-    /** A copy with {@link #diskReserve} set. */
+    /**
+     * Returns a copy that sets the disk space in bytes that writes leave free; see {@link #diskReserve}. Default: 4
+     * MiB.
+     */
     public Options withDiskReserve(long value) {
         Options copy = copy();
         copy.diskReserve = value;
@@ -310,38 +357,52 @@ public final class Options implements Cloneable {
     }
 
     /**
-     * Speed at which an open database is continuously verified in the background, in bytes per second; 0 turns that
-     * off. {@link Stats#scrub} has the results.
+     * Returns the rate of scrubbing, the continuous background verification of an open database, in bytes per second.
+     * The default, 0, disables it. {@link Stats#scrub} reports the results.
      */
     public long scrubBytesPerSecond() {
         return scrubBytesPerSecond;
     }
 
-    /** A copy with {@link #scrubBytesPerSecond} set. */
+    /**
+     * Returns a copy that sets the rate of background verification (scrubbing), in bytes per second. The default, 0,
+     * disables it.
+     */
     public Options withScrubBytesPerSecond(long value) {
         Options copy = copy();
         copy.scrubBytesPerSecond = value;
         return copy.checked();
     }
 
-    /** The name of a new ledger in its checkpoints. The ledger's id follows the name (see {@link Origin}). */
+    /**
+     * Returns the name that a newly created ledger gets in its checkpoints, where the ledger's id is appended to it
+     * (see {@link Origin}). Default: {@code blockdb}.
+     */
     public String ledgerName() {
         return ledgerName;
     }
 
-    /** A copy with {@link #ledgerName} set. */
+    /**
+     * Returns a copy that sets the name that a newly created ledger gets in its checkpoints; see {@link #ledgerName}.
+     */
     public Options withLedgerName(String value) {
         Options copy = copy();
         copy.ledgerName = value;
         return copy.checked();
     }
 
-    /** Name of the node that owns the first key of a new ledger. */
+    /**
+     * Returns this node's name, which a new ledger records as the owner of its first signing key. Default:
+     * {@code node1}.
+     */
     public String nodeName() {
         return nodeName;
     }
 
-    /** A copy with {@link #nodeName} set. */
+    /**
+     * Returns a copy that sets this node's name, which a new ledger records as the owner of its first signing key.
+     * Default: {@code node1}.
+     */
     public Options withNodeName(String value) {
         Options copy = copy();
         copy.nodeName = value;
@@ -349,14 +410,17 @@ public final class Options implements Cloneable {
     }
 
     /**
-     * File with the private key that signs checkpoints: PKCS#8, as PEM or DER. A new ledger uses it as its first key.
-     * If null, the database generates a key and keeps it in the data directory.
+     * Returns the file with the private key that signs checkpoints, in PKCS#8 format as PEM or DER. A new ledger uses
+     * it as its first key. With null, the default, the database generates a key and stores it in the data directory.
      */
     public @Nullable Path signingKey() {
         return signingKey;
     }
 
-    /** A copy with {@link #signingKey} set. */
+    /**
+     * Returns a copy that sets the file with the private key that signs checkpoints, or null for a generated key; see
+     * {@link #signingKey}.
+     */
     public Options withSigningKey(@Nullable Path value) {
         Options copy = copy();
         copy.signingKey = value;
@@ -364,27 +428,36 @@ public final class Options implements Cloneable {
     }
 
     /**
-     * The holder of a signing key outside the process, or null. A new ledger takes its newest key, and so does
-     * {@link BlockDb#rotateKey}. With a signer, key files only sign for their successor. While it fails, nothing is
-     * signed, and reads and writes go on. A database that is open read-only never calls it.
+     * Returns the external signer, which keeps the private key outside this process, or null (the default) if there is
+     * none. A new ledger uses the signer's newest key, and {@link BlockDb#rotateKey} switches to it. While a signer is
+     * set, a key file is used only to sign the handover to its successor.
+     *
+     * <p>While the signer is unavailable, nothing is signed, but reads and writes continue. A read-only database never
+     * calls it.
      */
     public @Nullable KeyHolder signer() {
         return signer;
     }
 
-    /** A copy with {@link #signer} set. */
+    /** Returns a copy that sets the external signer, such as a key in Vault, or null for none; see {@link #signer}. */
     public Options withSigner(@Nullable KeyHolder value) {
         Options copy = copy();
         copy.signer = value;
         return copy.checked();
     }
 
-    /** The signer that {@link BlockDb#rotateKey} is to replace with another signer or with a key file, or null. */
+    /**
+     * Returns the outgoing external signer, which {@link BlockDb#rotateKey} replaces with another signer or a key file.
+     * Null, the default, if there is none.
+     */
     public @Nullable KeyHolder previousSigner() {
         return previousSigner;
     }
 
-    /** A copy with {@link #previousSigner} set. */
+    /**
+     * Returns a copy that sets the outgoing external signer for a key rotation, or null for none; see
+     * {@link #previousSigner}.
+     */
     public Options withPreviousSigner(@Nullable KeyHolder value) {
         Options copy = copy();
         copy.previousSigner = value;
@@ -392,15 +465,19 @@ public final class Options implements Cloneable {
     }
 
     /**
-     * A second file that remembers the newest signed checkpoint. It should be outside the data directory, best on
-     * another disk. It keeps a data directory that was restored from an old copy from signing a second history. Its
-     * directory must exist, and each database needs its own file. Null if there is none.
+     * Returns the path of a second file that stores the newest signed checkpoint, or null (the default) if there is
+     * none. The file prevents a data directory that was restored from an old copy from signing a divergent history.
+     * Keep it outside the data directory, preferably on another disk. Its directory must exist, and each database needs
+     * its own file.
      */
     public @Nullable Path anchorPath() {
         return anchorPath;
     }
 
-    /** A copy with {@link #anchorPath} set. */
+    /**
+     * Returns a copy that sets the path of a second file that stores the newest signed checkpoint, or null for none;
+     * see {@link #anchorPath}.
+     */
     public Options withAnchorPath(@Nullable Path value) {
         Options copy = copy();
         copy.anchorPath = value;
@@ -408,14 +485,17 @@ public final class Options implements Cloneable {
     }
 
     /**
-     * Milliseconds between signed checkpoints while there are new writes. With 0, checkpoints are signed only on
-     * request and at close.
+     * Returns the interval in milliseconds at which checkpoints are signed while there are new writes. With 0, they are
+     * signed only on request and on closing. Default: 60,000.
      */
     public long checkpointIntervalMillis() {
         return checkpointIntervalMillis;
     }
 
-    /** A copy with {@link #checkpointIntervalMillis} set. */
+    /**
+     * Returns a copy that sets the interval in milliseconds at which checkpoints are signed, at most 365 days. With 0,
+     * they are signed only on request and on closing. Default: 60,000.
+     */
     public Options withCheckpointIntervalMillis(long value) {
         Options copy = copy();
         copy.checkpointIntervalMillis = value;
@@ -423,62 +503,84 @@ public final class Options implements Cloneable {
     }
 
     /**
-     * The least milliseconds between two roots of a proved table. A proof of the present waits up to this long if the
-     * table has just changed. Every root stays in the ledger.
+     * Returns the minimum interval between two Merkle roots of a proved table, in milliseconds. If the table has just
+     * changed, a proof of its current state waits up to this long. A shorter interval grows the ledger faster, because
+     * every root is stored in it. Default: 200.
      */
     public long rootPauseMillis() {
         return rootPauseMillis;
     }
 
-    /** A copy with {@link #rootPauseMillis} set. */
+    /**
+     * Returns a copy that sets the minimum interval between two Merkle roots of a proved table, in milliseconds: 0 to
+     * 10,000. See {@link #rootPauseMillis}.
+     */
     public Options withRootPauseMillis(long value) {
         Options copy = copy();
         copy.rootPauseMillis = value;
         return copy.checked();
     }
 
-    /** Whether closing the database signs a checkpoint of the new writes, if that does not take long. */
+    /**
+     * Returns whether closing the database signs a checkpoint of the new writes. That is skipped if more than 64 MiB
+     * would have to be read back first. Default: true.
+     */
     public boolean checkpointAtClose() {
         return checkpointAtClose;
     }
 
-    /** A copy with {@link #checkpointAtClose} set. */
+    /**
+     * Returns a copy that sets whether closing the database signs a checkpoint of the new writes; see
+     * {@link #checkpointAtClose}. Default: true.
+     */
     public Options withCheckpointAtClose(boolean value) {
         Options copy = copy();
         copy.checkpointAtClose = value;
         return copy.checked();
     }
 
-    /** Whether values are erased in the background when {@link Retention#eraseAfter} says so. Default: true. */
+    /**
+     * Returns whether a background task erases values once they reach their table's {@link Retention#eraseAfter} age.
+     * Default: true.
+     */
     public boolean backgroundErasure() {
         return backgroundErasure;
     }
 
-    /** A copy with {@link #backgroundErasure} set. */
+    /**
+     * Returns a copy that sets whether a background task erases values once they reach their table's
+     * {@link Retention#eraseAfter} age. Default: true.
+     */
     public Options withBackgroundErasure(boolean value) {
         Options copy = copy();
         copy.backgroundErasure = value;
         return copy.checked();
     }
 
-    /** Records how long operations take. By default nothing is measured. */
+    /** Returns the latency histograms that the database records into. By default, nothing is measured. */
     public Timings timings() {
         return timings;
     }
 
-    /** A copy with {@link #timings} set. */
+    /** Returns a copy that enables latency measurements, which the database records into the given histograms. */
     public Options withTimings(Timings value) {
         Options copy = copy();
         copy.timings = value;
         return copy.checked();
     }
 
-    /** Memory and threads that the database shares with others; null if it uses the memory budget of the process. */
+    /**
+     * Returns the memory and threads that the database shares with other databases. With null, the default, it has its
+     * own threads and uses the process's memory budget.
+     */
     public @Nullable Resources resources() {
         return resources;
     }
 
-    /** A copy with {@link #resources} set. */
+    /**
+     * Returns a copy that sets the memory and threads that the database shares with other databases, or null for none;
+     * see {@link #resources}.
+     */
     public Options withResources(@Nullable Resources value) {
         Options copy = copy();
         copy.resources = value;
@@ -486,7 +588,8 @@ public final class Options implements Cloneable {
     }
 
     /**
-     * Says why the background erasure must pause now, or gives null.
+     * Returns the supplier of the reason why background erasure must pause at present. It supplies null while erasure
+     * may run.
      *
      * @hidden
      */
@@ -496,8 +599,9 @@ public final class Options implements Cloneable {
     }
 
     /**
-     * As {@link Retention#pauseWhile}, but from the moment at which the database opens. An empty reason stands for a
-     * short and usual pause, which health does not report.
+     * Returns a copy that sets a supplier that pauses background erasure while it returns a non-null reason. Unlike
+     * {@link Retention#pauseWhile}, it takes effect as soon as the database opens. An empty reason denotes a short,
+     * routine pause that health checks do not report.
      *
      * @hidden
      */
@@ -508,14 +612,14 @@ public final class Options implements Cloneable {
         return copy.checked();
     }
 
-    /** Returns true to cancel the opening of the database. */
+    /** Returns the supplier that is polled during opening, and cancels it by returning true. */
     BooleanSupplier openingCancelled() {
         return openingCancelled;
     }
 
     /**
-     * A copy whose opening can be cancelled, which is useful because rebuilding an index takes long. A cancelled open
-     * throws {@link OpeningCancelledException}. The next open continues from there.
+     * Returns a copy with which opening the database can be cancelled, which is useful because rebuilding an index can
+     * take a long time. A cancelled open throws {@link OpeningCancelledException}, and the next open resumes its work.
      *
      * @param value polled from any thread until the database is open; returns true to cancel
      */
@@ -525,29 +629,37 @@ public final class Options implements Cloneable {
         return copy.checked();
     }
 
-    /** The file system, clock and randomness to use. */
+    /**
+     * Returns the file system, clock and source of randomness that the database uses. By default, these are the real
+     * ones.
+     */
     public Environment environment() {
         return environment;
     }
 
-    /** A copy that takes the times of blocks and of expiry from another clock, for tests and simulations. */
+    /** Returns a copy that sets the clock that determines block timestamps and expiry, for tests and simulations. */
     public Options withClock(InstantSource calendar) {
         return withEnvironment(environment.withCalendar(calendar));
     }
 
-    /** A copy with {@link #environment} set. */
+    /**
+     * Returns a copy that sets the file system, clock and source of randomness that the database uses, for tests and
+     * simulations.
+     */
     public Options withEnvironment(Environment value) {
         Options copy = copy();
         copy.environment = value;
         return copy.checked();
     }
 
-    /** The ledger's part of these options. */
+    /** Returns the subset of these options that configures the ledger's files. */
     public LedgerOptions ledgerOptions() {
         return new LedgerOptions(segmentSize, inlineValueLimit, openSegmentsMax, diskReserve, readOnly);
     }
 
-    /** All settings, for logs, except the environment, the timings, the shared resources and the cancellation. */
+    /**
+     * Returns the settings for logging, except the environment, the timings, the shared resources and the callbacks.
+     */
     @Override
     public String toString() {
         return "Options["

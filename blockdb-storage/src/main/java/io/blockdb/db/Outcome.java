@@ -3,7 +3,7 @@ package io.blockdb.db;
 import io.blockdb.base.Internal;
 
 /**
- * The result of one batch of a proposal.
+ * The result of one batch of an applied proposal: committed or rejected.
  *
  * @hidden
  */
@@ -12,10 +12,11 @@ public sealed interface Outcome {
     /**
      * The batch is in the ledger.
      *
-     * @param commit where the batch is. {@link Commit#existing} tells whether an earlier proposal had already added it
+     * @param commit the batch's location. {@link Commit#existing} is true if an earlier batch had already written the
+     *     same entries
      */
     record Committed(Commit commit) implements Outcome {}
 
-    /** The batch was refused and changed nothing. */
+    /** The batch was rejected, and changed nothing. */
     record Refused(RefusedException reason) implements Outcome {}
 }

@@ -4,8 +4,9 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A batch may or may not have been written: writing or syncing failed, or a cluster gave no answer. Repeating the write
- * is safe in write-once tables. In versioned tables it is safe if the batch has a request id.
+ * Thrown if a batch may or may not have been committed, because a disk write or sync failed, or a cluster did not
+ * respond. Retrying is safe in write-once tables. In versioned tables, it is safe if the batch has a
+ * {@linkplain WriteBatch#requestId(String) request id}. After a disk failure, reopen the database first.
  */
 public final class OutcomeUnknownException extends IOException {
     private static final long serialVersionUID = 1L;

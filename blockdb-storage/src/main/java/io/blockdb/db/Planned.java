@@ -9,9 +9,10 @@ import io.blockdb.proof.EntryLeaf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry that will be added, before its place in the ledger is known.
+ * An entry that is about to be added to the ledger, and has no sequence yet.
  *
- * @param prepared the entry as the writer's thread encoded and hashed it, or null
+ * @param kind {@link EntryLeaf#KIND_PUT} or {@link EntryLeaf#KIND_DELETE}
+ * @param prepared the entry as already encoded and hashed by the writer's thread, or null
  * @hidden
  */
 @Internal
@@ -25,7 +26,7 @@ public record Planned(
         @Nullable BlockEntry prepared) implements KeyedEntry {
     private static final byte[] EMPTY = {};
 
-    /** A put or delete with its prepared entry. */
+    /** Creates the entry for a put that the writer's thread has already encoded. */
     public static Planned of(Operation.Put put, byte[] salt, BlockEntry prepared) {
         return new Planned(EntryLeaf.KIND_PUT, put.table(), put.key(), put.value(), salt, put.expiresAt(), prepared);
     }
@@ -34,7 +35,7 @@ public record Planned(
         return new Planned(EntryLeaf.KIND_DELETE, delete.table(), delete.key(), EMPTY, Batch.NO_SALT, 0, prepared);
     }
 
-    /** The entry of a request id. */
+    /** Creates the entry that stores a batch's request id until {@code expiresAt}, so that retries can be detected. */
     public static Planned request(byte[] key, long expiresAt) {
         return new Planned(EntryLeaf.KIND_PUT, SystemTables.REQUESTS, key, EMPTY, Batch.NO_SALT, expiresAt, null);
     }
@@ -43,7 +44,10 @@ public record Planned(
         return new Planned(EntryLeaf.KIND_PUT, table, key, value, Batch.NO_SALT, 0, null);
     }
 
-    /** Encodes the entry. {@code joined} tells whether the next entry belongs to the same batch. */
+    /**
+     * Returns the encoded entry, reusing the prepared one if its flag matches. {@code joined} is true if the next entry
+     * belongs to the same batch.
+     */
     public BlockEntry encode(byte[] author, boolean joined) {
         BlockEntry entry = prepared;
         if (entry != null && (entry.leaf()[3] == EntryLeaf.FLAG_JOINED) == joined) {

@@ -31,22 +31,22 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The principals that may use the database over a network, and their credentials. Principals, their grants and their
- * tokens are in the table {@code _principals}, and stay in the ledger for good. Hashes of passwords and tokens are in
- * {@code _credentials}. They are erased when they are replaced or revoked. This class compares them, and nothing ever
- * returns them to a caller.
+ * Manages the principals (users and service accounts) that may access the database through a server, and their
+ * credentials. Principals, their grants and the metadata of their tokens are stored permanently in the system table
+ * {@code _principals}. Password and token hashes are stored in {@code _credentials}, and are erased when they are
+ * replaced or revoked. This class compares the hashes, but no method returns them.
  *
- * <p>A principal of single sign-on has the name {@code sso-ID} in {@code _principals}. Its real name and its account
- * are a credential, so its removal erases them. Until then, all methods give the real name.
+ * <p>A single sign-on principal has the name {@code sso-ID} in {@code _principals}. Its real name and its account are
+ * stored as a credential, so removing the principal erases them. Until then, all methods return the real name.
  *
- * <p>A method that changes something returns when the change is durable and the replaced or revoked credentials are
- * overwritten on the disk. The last argument {@code author} is the id of the principal who makes the change, or an
- * empty string. These methods throw like {@link BlockDb#write}.
+ * <p>A method that modifies something returns once the change is durable, and any replaced or revoked credentials are
+ * overwritten on disk. Its last argument, {@code author}, is the id of the principal who makes the change, or an empty
+ * string. It can throw the same exceptions as {@link BlockDb#write}.
  *
- * <p>Threading: any thread. Passwords are hashed in the caller's thread.
+ * <p>Threading: thread-safe. Passwords are hashed in the caller's thread.
  */
 public final class Principals {
-    /** How often a change is tried if concurrent changes interfere. */
+    /** The maximum number of attempts at a change that conflicts with concurrent changes. */
     private static final int ATTEMPTS_MAX = 20;
 
     private static final int ID_BYTES = 8;
@@ -63,41 +63,50 @@ public final class Principals {
         this.environment = environment;
     }
 
-    /** A new token. Only the receiver of {@link TokenText#reveal} knows its secret; the database keeps a hash. */
+    /**
+     * A newly created API token. The database stores only a hash of its secret, so {@link TokenText#reveal} on this
+     * result is the only way to obtain it.
+     *
+     * @param token the token's metadata
+     * @param text the token as clients send it, including the secret
+     * @param commit the location in the ledger of the batch that created the token
+     */
     public record Issued(ApiToken token, TokenText text, Commit commit) {}
 
     /**
-     * A principal whose credential was checked.
+     * The result of a successful authentication.
      *
-     * @param credential sequence of the credential's entry. It changes when the credential is replaced
+     * @param principal the authenticated principal
+     * @param credential the sequence of the entry that stores the credential. It changes when the credential is
+     *     replaced
      */
     public record Proven(Principal principal, long credential) {}
 
-    /** The operations of one batch, of which the first {@code erasures} are erasures. */
+    /** The operations of one batch. The first {@code erasures} of them erase credentials. */
     private record Change(List<Operation> operations, int erasures) {}
 
     private interface Changing {
         Change from(ReadView view) throws IOException;
     }
 
-    // ---- Who there is
+    // ---- Lookups
 
-    /** All principals, including removed ones, sorted by id. */
+    /** Returns all principals, including removed ones, sorted by id. */
     public List<Principal> list() throws IOException {
         return PrincipalReader.list(views.get());
     }
 
-    /** The principal with an id, even if it was removed; null if there never was one. */
+    /** Returns the principal with the given id, even if it was removed, or null if there never was one. */
     public @Nullable Principal find(String id) throws IOException {
         return PrincipalReader.find(views.get(), id);
     }
 
-    /** As {@link #list}, with what each principal stands for at a provider of single sign-on. */
+    /** Returns all principals like {@link #list}, each with its single sign-on identity or group, if it has one. */
     public List<Account> accounts() throws IOException {
         return PrincipalReader.accounts(views.get());
     }
 
-    /** The active principals that are groups. Reads no others. */
+    /** Returns the active principals that represent single sign-on groups. This does not scan the other principals. */
     public List<Account> groups() throws IOException {
         List<Account> found = new ArrayList<>();
         ReadView view = views.get();
@@ -112,12 +121,15 @@ public final class Principals {
         return found;
     }
 
-    /** The active principal of an account of single sign-on, or null. Searches all principals. */
+    /**
+     * Returns the active principal that is linked to a single sign-on account, or null if there is none. This scans all
+     * principals.
+     */
     public @Nullable Principal byIdentity(String issuer, String subject) throws IOException {
         return PrincipalReader.byIdentity(accounts(), issuer, subject);
     }
 
-    /** The first active principal with a name, or null. Searches all principals. */
+    /** Returns the first active principal with the given name, or null if there is none. This scans all principals. */
     public @Nullable Principal named(String name) throws IOException {
         for (Principal principal : list()) {
             if (principal.active() && principal.name().equals(name)) {
@@ -128,9 +140,9 @@ public final class Principals {
     }
 
     /**
-     * The one active principal of a list that has a name, or null.
+     * Returns the only active principal in a list that has the given name, or null if there is none.
      *
-     * @throws RefusedException if several have it
+     * @throws RefusedException if several have that name, which is possible with single sign-on
      */
     public static @Nullable Principal only(List<Principal> principals, String name) {
         List<Principal> named = principals.stream()
@@ -146,7 +158,9 @@ public final class Principals {
         return named.isEmpty() ? null : named.get(0);
     }
 
-    /** The tokens of all principals, including revoked ones, sorted by the principal's id, then by their own. */
+    /**
+     * Returns the API tokens of all principals, including revoked ones, sorted by principal id and then by token id.
+     */
     public List<ApiToken> tokens() throws IOException {
         List<ApiToken> found = new ArrayList<>();
         try (KeyCursor cursor = views.get().cursor(SystemTables.PRINCIPALS, KeyRange.all())) {
@@ -159,7 +173,7 @@ public final class Principals {
         return List.copyOf(found);
     }
 
-    /** The token with an id, even if it was revoked, or null. */
+    /** Returns a principal's API token with the given id, even if it was revoked, or null if there is none. */
     public @Nullable ApiToken token(String principal, String id) throws IOException {
         if (!Principal.isId(principal) || !Principal.isId(id)) {
             return null;
@@ -170,10 +184,12 @@ public final class Principals {
     }
 
     /**
-     * The newest entries that the rights of a principal rest on. A batch with these conditions is not written after a
-     * removal, a change of grants, or the end of the credential.
+     * Returns conditions that pin the current state of a principal's permissions. A batch with these conditions is
+     * rejected if, in the meantime, the principal was removed, its grants were changed, or its credential was replaced
+     * or revoked.
      *
-     * @param token the id of the API token that the principal has shown; empty for its password; null for neither
+     * @param token the id of the API token with which the principal authenticated; empty if it used its password; null
+     *     to omit the condition on the credential
      */
     public List<Condition.Unchanged> basis(String id, @Nullable String token) throws IOException {
         ReadView view = views.get();
@@ -195,31 +211,31 @@ public final class Principals {
         return new Condition.Unchanged(SystemTables.PRINCIPALS, key, view.newestSequence(SystemTables.PRINCIPALS, key));
     }
 
-    // ---- Changing
+    // ---- Changes
 
     /**
-     * Adds a principal without credentials.
+     * Adds a principal without credentials, and returns it with its generated id.
      *
      * @throws IllegalArgumentException if the name is invalid
-     * @throws RefusedException if an active principal has the name
+     * @throws RefusedException if an active principal already has the name
      */
     public Principal add(String name, Collection<Grant> grants, String author) throws IOException {
-        Principal principal = Principal.of(drawId(), name, grants);
+        Principal principal = Principal.of(generateId(), name, grants);
         requireNoSignOnNamed(name);
         change(view -> new Change(List.of(new Operation.AddPrincipal(principal)), 0), author);
         return principal;
     }
 
     /**
-     * Adds a principal with a password.
+     * Adds a principal with a password, and returns it with its generated id.
      *
-     * @param rounds number of hash iterations, usually {@link PasswordHash#ROUNDS}
+     * @param rounds the number of PBKDF2 iterations, usually {@link PasswordHash#ROUNDS}
      * @throws IllegalArgumentException if the name is invalid, or the password is too short or too long
-     * @throws RefusedException if an active principal has the name
+     * @throws RefusedException if an active principal already has the name
      */
     public Principal add(String name, Collection<Grant> grants, char[] password, int rounds, String author)
             throws IOException {
-        Principal principal = Principal.of(drawId(), name, grants);
+        Principal principal = Principal.of(generateId(), name, grants);
         PasswordHash hash = PasswordHash.of(password, random(PasswordHash.SALT_LENGTH), rounds);
         List<Operation> operations =
                 List.of(new Operation.AddPrincipal(principal), new Operation.SetPassword(principal.id(), hash));
@@ -229,23 +245,24 @@ public final class Principals {
     }
 
     /**
-     * Adds a principal that logs in by single sign-on. Several of them may have the same name.
+     * Adds a principal that logs in through single sign-on. Several such principals may share a name.
      *
-     * @throws RefusedException if an active principal has the account, or one of another kind has the name
+     * @throws RefusedException if an active principal is already linked to the account, or one that does not use single
+     *     sign-on has the name
      */
     public synchronized Principal addSignOn(Identity identity, Collection<Grant> grants, String author)
             throws IOException {
-        String id = drawId();
-        Changing adding = view -> {
+        String id = generateId();
+        Changing planner = view -> {
             List<Account> accounts = PrincipalReader.accounts(view);
-            refuseIfTaken(PrincipalReader.ownerOf(accounts, identity.name()), "name");
-            refuseIfTaken(PrincipalReader.byIdentity(accounts, identity.issuer(), identity.subject()), "subject");
+            rejectIfTaken(PrincipalReader.ownerOf(accounts, identity.name()), "name");
+            rejectIfTaken(PrincipalReader.byIdentity(accounts, identity.issuer(), identity.subject()), "subject");
             return signOn(view, id, identity, grants);
         };
         if (state.level() < GroupEntries.LEVEL) {
-            writePath.define(adding.from(views.get()).operations(), author);
+            writePath.define(planner.from(views.get()).operations(), author);
         } else {
-            change(adding, author);
+            change(planner, author);
         }
         return Principal.of(id, identity.name(), grants);
     }
@@ -258,15 +275,17 @@ public final class Principals {
     }
 
     /**
-     * The principal of a member of a {@linkplain #addGroup group}. At the first login this adds it, without grants.
+     * Returns the principal for a person who logs in through single sign-on as a member of a
+     * {@linkplain #addGroup group}. The first login creates the principal, without grants.
      *
-     * <p>A removal erases whose account it was. So a token that is older than any removal of such a principal adds
-     * none.
+     * <p>Removing a principal erases its identity, so a removed person cannot be recognised. A token that was issued
+     * before the removal of any single sign-on principal therefore never creates one.
      *
-     * @param names the first one is taken that is valid and cannot be mistaken for a principal of another kind
-     * @param issuedAt when the provider has issued the token, in microseconds since the Unix epoch
-     * @return null if the token is too old
-     * @throws IllegalArgumentException if the issuer or the subject is not valid
+     * @param names candidate names for a new principal. The first is used that is valid, does not look like an id, and
+     *     is not taken by a principal without single sign-on
+     * @param issuedAt when the provider issued the token, in microseconds since the Unix epoch
+     * @return the principal; null if none exists and the token is too old to create one
+     * @throws IllegalArgumentException if the issuer or the subject is invalid
      */
     public synchronized @Nullable Principal logIn(String issuer, String subject, List<String> names, long issuedAt)
             throws IOException {
@@ -277,7 +296,7 @@ public final class Principals {
             if (known != null || issuedAt <= lastRemoval(view, accounts, view.entries())) {
                 return known;
             }
-            String id = drawId();
+            String id = generateId();
             String name = names.stream()
                     .filter(each -> Principal.isName(each)
                             && !Principal.isId(each)
@@ -299,9 +318,11 @@ public final class Principals {
     }
 
     /**
-     * Whether a token may be that of a person who was removed, and has since come back as this principal.
+     * Returns whether a single sign-on token was issued before a removal that preceded the creation of this principal.
+     * Such a token may belong to an earlier, removed principal of the same person. Also returns true if the principal
+     * has no single sign-on identity.
      *
-     * @param issuedAt as in {@link #logIn}
+     * @param issuedAt when the provider issued the token, in microseconds since the Unix epoch
      */
     public boolean predatesRemoval(String id, long issuedAt) throws IOException {
         ReadView view = views.get();
@@ -309,7 +330,10 @@ public final class Principals {
         return identity == null || issuedAt <= lastRemoval(view, PrincipalReader.accounts(view), identity.sequence());
     }
 
-    /** When a principal of single sign-on was last removed before a sequence. */
+    /**
+     * Returns the block timestamp of the last removal of a single sign-on principal with a sequence below
+     * {@code before}, or {@code Long.MIN_VALUE} if there is none.
+     */
     private long lastRemoval(ReadView view, List<Account> accounts, long before) throws IOException {
         long last = -1;
         for (Account account : accounts) {
@@ -326,12 +350,13 @@ public final class Principals {
     }
 
     /**
-     * Adds a principal that stands for a group. Nobody logs in as it, but the members of the group have its grants.
+     * Adds a principal that represents a single sign-on group. Nobody logs in as this principal, but the group's
+     * members receive its grants.
      *
-     * @throws RefusedException if an active principal has the name, or is this group
+     * @throws RefusedException if an active principal already has the name, or represents the same group
      */
     public Principal addGroup(String name, Group group, Collection<Grant> grants, String author) throws IOException {
-        Principal principal = Principal.of(drawId(), name, grants);
+        Principal principal = Principal.of(generateId(), name, grants);
         requireNoSignOnNamed(name);
         writePath.define(
                 List.of(new Operation.AddPrincipal(principal), new Operation.SetGroup(principal.id(), group)), author);
@@ -339,17 +364,17 @@ public final class Principals {
     }
 
     /**
-     * The rules of the ledger compare only the names in {@code _principals}, because no rule may depend on an erasable
-     * value.
+     * Throws if an active single sign-on principal has this name. The ledger's own validation cannot check that,
+     * because such names are erasable values, and it compares only the names in {@code _principals}.
      */
     private void requireNoSignOnNamed(String name) throws IOException {
         Principal other = named(name);
         if (other != null && PrincipalReader.identity(views.get(), other.id()) != null) {
-            refuseIfTaken(other, "name");
+            rejectIfTaken(other, "name");
         }
     }
 
-    private static void refuseIfTaken(@Nullable Principal other, String what) throws RefusedException {
+    private static void rejectIfTaken(@Nullable Principal other, String what) throws RefusedException {
         if (other != null) {
             throw new RefusedException(
                     RefusedException.Reason.PRINCIPAL_CONFLICT,
@@ -359,7 +384,8 @@ public final class Principals {
     }
 
     /**
-     * Changes the grants of a principal. Concurrent changes all take effect.
+     * Adds the grants in {@code granted} to a principal, and then removes those in {@code revoked}. The change applies
+     * to the grants at commit time, so concurrent changes all take effect.
      *
      * @throws RefusedException if there is no such principal
      */
@@ -368,8 +394,8 @@ public final class Principals {
     }
 
     /**
-     * Removes a principal for good and erases its credentials, but not from older backup copies. Its name can be used
-     * again.
+     * Removes a principal permanently, and erases its credentials. Existing snapshot backups still contain them. The
+     * name can be reused afterwards.
      *
      * @throws RefusedException if there is no such principal
      */
@@ -392,9 +418,9 @@ public final class Principals {
     }
 
     /**
-     * Sets the password of a principal and erases the hash of the previous one. The array is neither kept nor changed.
+     * Sets a principal's password, and erases the hash of the previous one. The array is neither retained nor modified.
      *
-     * @param rounds number of hash iterations, usually {@link PasswordHash#ROUNDS}
+     * @param rounds the number of PBKDF2 iterations, usually {@link PasswordHash#ROUNDS}
      * @throws IllegalArgumentException if the password is too short or too long
      * @throws RefusedException if there is no such principal
      */
@@ -406,15 +432,15 @@ public final class Principals {
     }
 
     /**
-     * Creates an API token for a principal.
+     * Creates an API token for the principal with the given id.
      *
-     * @param label what the token is for
-     * @param expiresAt when the token expires, in microseconds since the Unix epoch; 0 if never
+     * @param label a description of the token's purpose, at most 128 bytes of UTF-8 without control characters
+     * @param expiresAt the token's expiry time, in microseconds since the Unix epoch; 0 if it never expires
      * @throws IllegalArgumentException if the label is invalid
      * @throws RefusedException if there is no such principal
      */
     public Issued createToken(String id, String label, long expiresAt, String author) throws IOException {
-        ApiToken token = new ApiToken(id, drawId(), label, expiresAt, true);
+        ApiToken token = new ApiToken(id, generateId(), label, expiresAt, true);
         TokenText text = TokenText.of(id, token.id(), random(TokenText.SECRET_LENGTH));
         List<Operation> operations =
                 List.of(new Operation.AddToken(token), new Operation.SetToken(id, token.id(), text.digest()));
@@ -422,7 +448,7 @@ public final class Principals {
     }
 
     /**
-     * Revokes an API token for good and erases its credential.
+     * Revokes an API token permanently, and erases the hash of its secret. {@code principal} and {@code token} are ids.
      *
      * @throws RefusedException if there is no such token
      */
@@ -448,8 +474,8 @@ public final class Principals {
     }
 
     /**
-     * The operation that erases the value of a key in {@code _credentials}; empty if there is no value or it is erased
-     * already.
+     * Returns the operation that erases a key's value in {@code _credentials}, or an empty list if there is no value or
+     * it is already erased.
      */
     private static List<Operation> erasure(ReadView view, byte[] key, String reason) throws IOException {
         Revision current = view.credential(key);
@@ -458,9 +484,9 @@ public final class Principals {
                 : List.of(new Operation.Erase(current.sequence(), reason));
     }
 
-    private Commit change(Changing changing, String author) throws IOException {
+    private Commit change(Changing planner, String author) throws IOException {
         for (int attempt = 1; ; attempt++) {
-            Change change = changing.from(views.get());
+            Change change = planner.from(views.get());
             try {
                 Commit commit = writePath.system(change.operations(), author);
                 for (int i = 0; i < change.erasures(); i++) {
@@ -468,32 +494,32 @@ public final class Principals {
                 }
                 return commit;
             } catch (RefusedException e) {
-                boolean metAnother = e.reason() == RefusedException.Reason.CREDENTIAL_CHANGED
+                boolean concurrentChange = e.reason() == RefusedException.Reason.CREDENTIAL_CHANGED
                         || e.reason() == RefusedException.Reason.PARTLY_STORED;
-                if (!metAnother || attempt == ATTEMPTS_MAX) {
+                if (!concurrentChange || attempt == ATTEMPTS_MAX) {
                     throw e;
                 }
             }
         }
     }
 
-    private String drawId() {
+    private String generateId() {
         return HexFormat.of().formatHex(random(ID_BYTES));
     }
 
     private byte[] random(int length) {
-        byte[] drawn = new byte[length];
-        environment.randomness().fill(drawn);
-        return drawn;
+        byte[] bytes = new byte[length];
+        environment.randomness().fill(bytes);
+        return bytes;
     }
 
-    // ---- Comparing
+    // ---- Authentication
 
     /**
-     * The principal whose name and password match, or null. Takes the same time whether the principal exists or not:
-     * with {@link PasswordHash#ROUNDS} about 0.2 seconds of one core.
+     * Authenticates by name and password, and returns null if they match no principal. This takes the same time whether
+     * or not the principal exists: about 0.2 seconds of one core with {@link PasswordHash#ROUNDS}.
      *
-     * @param rounds number of hash iterations if the principal does not exist
+     * @param rounds the number of PBKDF2 iterations for the dummy hash that is computed if the name has no password
      */
     public @Nullable Proven byPassword(String name, char[] password, int rounds) throws IOException {
         ReadView view = views.get();
@@ -516,17 +542,20 @@ public final class Principals {
         return null;
     }
 
-    /** Sequence of the entry with the password of a principal, or -1 if it has none. */
+    /** Returns the sequence of the entry that stores a principal's password hash, or -1 if it has no password. */
     public long passwordSequence(String id) throws IOException {
-        return Principal.isId(id) ? present(views.get().credential(CredentialsTable.passwordKey(id))) : -1;
+        return Principal.isId(id) ? sequenceIfPresent(views.get().credential(CredentialsTable.passwordKey(id))) : -1;
     }
 
-    /** The sequences of a principal's credentials that are not erased, by their keys. */
+    /**
+     * Returns a principal's unerased credentials, as a map from the key in {@code _credentials} to the entry's
+     * sequence.
+     */
     Map<String, Long> credentials(String id) throws IOException {
         ReadView view = views.get();
         Map<String, Long> found = new TreeMap<>();
         for (byte[] key : view.credentials(CredentialsTable.prefix(id)).keySet()) {
-            long sequence = present(view.credential(key));
+            long sequence = sequenceIfPresent(view.credential(key));
             if (sequence >= 0) {
                 found.put(new String(key, StandardCharsets.US_ASCII), sequence);
             }
@@ -534,13 +563,13 @@ public final class Principals {
         return found;
     }
 
-    private static long present(@Nullable Revision revision) {
+    private static long sequenceIfPresent(@Nullable Revision revision) {
         return revision == null || revision.state() != Revision.State.PRESENT ? -1 : revision.sequence();
     }
 
     /**
-     * The principal that an API token belongs to. Null if the token is invalid, revoked or expired, or if its principal
-     * was removed. Takes microseconds.
+     * Authenticates an API token. Returns null if the token is unknown, wrong, revoked or expired, or if its principal
+     * was removed. This takes only microseconds.
      *
      * @param timeMicros the current time, in microseconds since the Unix epoch
      */

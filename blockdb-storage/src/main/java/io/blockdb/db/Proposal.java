@@ -7,14 +7,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The input of {@link Engine#apply}: batches in order, together with everything that must not be generated or measured
- * while deciding, so that every replica decides the same.
+ * The input of {@link Engine#apply}: an ordered list of batches, with all non-deterministic inputs already fixed, so
+ * that every replica reaches the same result.
  *
- * @param position position in the order of proposals, or {@link Position#NONE} outside a cluster
- * @param timestamp time of the proposal, in microseconds since the Unix epoch. It decides which entries have expired.
- *     The new block gets this time, or the time of the previous block if that is later
- * @param ledgerId id of the new ledger in the proposal that founds it; null in all others
- * @param batches the batches to decide. Together they must fit into one block of 64 MiB; a larger proposal ends writing
+ * @param position the proposal's position in the consensus log, or {@link Position#NONE} outside a cluster
+ * @param timestamp the time of the proposal, in microseconds since the Unix epoch, which determines what has expired.
+ *     The new block gets this timestamp, or the previous block's if that is later
+ * @param ledgerId the id of the new ledger, in the proposal that creates it; null in all others
+ * @param batches the batches to apply. Together they must fit into one block of 64 MiB; a larger proposal makes the
+ *     database read-only
  * @hidden
  */
 @Internal

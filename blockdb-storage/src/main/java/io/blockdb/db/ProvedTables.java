@@ -12,9 +12,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Proofs that nothing is missing: a key's newest revision, that a key is absent, a whole history, or all keys of a
- * range. A table gives them once it is switched to proved.
- *
+ * Creates state proofs, which unlike receipts show that nothing was omitted. They prove a key's newest revision, a
+ * key's absence, a complete history, or all keys in a range. A table supports them once it is marked as proved with
+ * {@link #set}.
  * <pre>{@code
  * db.provedTables().set(table, true, "");
  * StateQuestion question = StateQuestion.key(table, key);
@@ -22,10 +22,10 @@ import java.util.List;
  * ProvedState answer = StateVerifier.verify(proof, question, keyring);
  * }</pre>
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class ProvedTables {
-    /** The largest limit of a page. */
+    /** The maximum number of keys or revisions in one page of a state proof. */
     public static final int LIMIT_MAX = 1000;
 
     private final TableProvers provers;
@@ -39,36 +39,37 @@ public final class ProvedTables {
     }
 
     /**
-     * Switches a table's proofs on or off. It may have entries; they are read in the background, and {@link #build}
-     * waits for that. Repeating a switch writes nothing. Releases without proved tables cannot open the ledger
-     * afterwards.
+     * Enables or disables state proofs for a table. Existing entries are processed in the background, and
+     * {@link #build} waits for that. Repeating the current setting writes nothing. Afterwards, releases that predate
+     * proved tables cannot open the ledger.
      *
-     * @throws RefusedException if the table does not exist, or is switched off and was never proved
+     * @throws RefusedException if the table does not exist, or if {@code proved} is false and the table was never
+     *     proved
      */
     public Commit set(TableName table, boolean proved, String author) throws IOException {
         return writePath.define(List.of(new Operation.SetProved(table, proved)), author);
     }
 
-    /** Whether a table is proved. */
+    /** Returns whether state proofs are enabled for a table. */
     public boolean isProved(TableName table) throws IOException {
         return provers.isProved(table);
     }
 
     /**
-     * Returns when the table has a root that covers every write completed before this call.
+     * Blocks until the table has a Merkle root that covers every write completed before this call.
      *
-     * @param progress receives the number of the ledger's entries that are read, and how many there are
-     * @throws RefusedException if the table is not proved
+     * @param progress receives the number of ledger entries processed, and the total number
+     * @throws RefusedException if state proofs are not enabled for the table
      */
     public void build(TableName table, CopyProgress progress) throws IOException {
         provers.build(table, progress);
     }
 
     /**
-     * Records how many entries and keys the table has ever had, for evidence of a period. Release 0.4.0 cannot open the
-     * ledger afterwards.
+     * Records the table's totals in the ledger: how many entries and keys it has had so far. Evidence files use totals
+     * to prove the number of entries in a period. Release 0.4.0 cannot open the ledger afterwards.
      *
-     * @return false if this database may not write them, for example because it is a backup copy
+     * @return false if this database cannot write the totals, for example because it is a snapshot backup
      */
     public boolean recordTotals(TableName table) throws IOException {
         long end = totals.present(table);
@@ -76,22 +77,25 @@ public final class ProvedTables {
             try {
                 return totals.record(table, end, end, true);
             } catch (CheckpointPendingException e) {
-                // The next call continues the count.
+                // Retry: each call resumes the count.
             }
         }
     }
 
     /**
-     * Proves one page of the answer to a question. Unless the question names a number of blocks, the answer covers
-     * every write completed before this call. That takes up to {@link Options#rootPauseMillis} if the table has just
-     * changed. A question with {@link StateQuestion#atLeast(long)} is content with an older state.
+     * Returns a state proof for one page of a query's result. Unless the query specifies a block count, the result
+     * covers every write completed before this call. If the table has just changed, the call therefore waits for up to
+     * {@link Options#rootPauseMillis}. A query with {@link StateQuestion#atLeast(long)} accepts an older state.
      *
-     * @param limit the most keys of a list, deleted ones included, or the most revisions of a history: 1 to
+     * @param limit the maximum number of keys in a list, including deleted ones, or of revisions in a history: 1 to
      *     {@link #LIMIT_MAX}. A page also ends after about 1 MiB of keys and values
-     * @throws IllegalArgumentException if the limit is out of range, or the ledger has fewer blocks than asked
-     * @throws RefusedException if the table is not proved
-     * @throws CheckpointPendingException if much of the ledger must be read first. That continues in the background
-     * @throws ReadOnlyException if it needs a new root in a backup copy, or in the directory of a stopped member
+     * @throws IllegalArgumentException if the limit is out of range, or the ledger has fewer blocks than the query
+     *     specifies
+     * @throws RefusedException if state proofs are not enabled for the table
+     * @throws CheckpointPendingException if much of the ledger must be processed first. That work continues in the
+     *     background, so retry later
+     * @throws ReadOnlyException if the proof needs a new root, and the directory is a snapshot backup or belongs to a
+     *     stopped cluster member
      * @throws CannotSignException if the database cannot sign, for example because it is open read-only
      */
     public StateProof prove(StateQuestion question, int limit) throws IOException {
@@ -99,9 +103,10 @@ public final class ProvedTables {
     }
 
     /**
-     * As {@link #prove(StateQuestion, int)}.
+     * Returns a state proof like {@link #prove(StateQuestion, int)}, with a hook for reserving memory.
      *
-     * @param beforeReading runs after the wait for a root, and before the page takes memory. It may run twice
+     * @param beforeReading runs after the wait for a root, and before memory is allocated for the page. It may run
+     *     twice
      */
     public StateProof prove(StateQuestion question, int limit, Runnable beforeReading) throws IOException {
         if (limit < 1 || limit > LIMIT_MAX) {
@@ -111,10 +116,11 @@ public final class ProvedTables {
     }
 
     /**
-     * As {@link #prove(StateQuestion, int, Runnable)}, for the newest revision of a key. Instead of waiting for the
-     * next root, it answers with the last one and the entries since, unless these are too many.
+     * Proves a key's newest revision without waiting for the table's next root. The result consists of a state proof
+     * against the latest root, and the entries written since then (the tail). If the tail is too long, this waits like
+     * {@link #prove(StateQuestion, int, Runnable)}.
      *
-     * @param known the tail that the caller has checked last
+     * @param known the range of blocks of the tail that the caller verified last
      * @hidden
      */
     @Internal

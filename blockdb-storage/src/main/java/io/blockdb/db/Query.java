@@ -18,16 +18,18 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A question for the entries of a table whose values are JSON, such as {@code Query.of(invoices).where("customer.id =
- * 17 and total >= 1000").order("date:desc").limit(20)}. {@code docs/data/find.md} describes conditions and fields.
+ * A query that filters, sorts and aggregates a table's JSON values, such as {@code
+ * Query.of(invoices).where("customer.id = 17 and total >= 1000").order("date:desc").limit(20)}. Run it with
+ * {@link Snapshot#search(Query)}. {@code docs/data/find.md} describes the syntax of conditions and fields.
  *
- * <p>Immutable: every method returns a changed copy.
+ * <p>Threading: immutable and thread-safe. Each method that sets an option returns a modified copy, in which the
+ * option's previous value is replaced.
  */
 public final class Query {
-    /** How many entries one page has at most. */
+    /** The maximum page size, in entries or groups. */
     public static final int LIMIT_MAX = 10_000;
 
-    /** How many entries a search reads at most, unless {@link #scanMax} says otherwise. */
+    /** The default for the maximum number of entries that a search examines; see {@link #scanMax(long)}. */
     public static final long SCAN_MAX = 1_000_000;
 
     private static final long SELECTED_MAX = 8 << 20;
@@ -66,16 +68,17 @@ public final class Query {
         this.after = after;
     }
 
-    /** All entries of a table. */
+    /** Returns a query for all records of a table, with 1,000 per page. */
     public static Query of(TableName table) {
         return new Query(table, WhereClause.NONE, "", List.of(), QueryOutputs.NONE, 1000, SCAN_MAX, false, true, null);
     }
 
     /**
-     * Only entries that fulfil conditions.
+     * Returns a copy that matches only the records whose values satisfy the conditions. As with SQL's {@code NULL}, a
+     * comparison with a missing field is neither true nor false.
      *
-     * @param conditions comparisons that are joined by {@code and}, {@code or} and {@code not}; empty for none
-     * @throws IllegalArgumentException if they cannot be read
+     * @param conditions comparisons combined with {@code and}, {@code or} and {@code not}; empty for none
+     * @throws IllegalArgumentException if the conditions cannot be parsed
      */
     public Query where(String conditions) {
         return new Query(
@@ -92,21 +95,22 @@ public final class Query {
     }
 
     /**
-     * Sorts by fields, such as {@code date:desc, total}. Entries without one of the fields are left out.
+     * Returns a copy that sorts by the given fields, such as {@code date:desc, total}. Records that lack one of the
+     * fields are omitted.
      *
-     * @param fields separated by commas; empty for any order
-     * @throws IllegalArgumentException if they cannot be read
+     * @param fields the comma-separated sort fields; empty for an unspecified order
+     * @throws IllegalArgumentException if the fields cannot be parsed
      */
     public Query order(String fields) {
-        List<SortField> read = fields.isBlank() ? List.of() : SortField.distinct(SortField.parse(fields));
-        return new Query(table, where, fields, read, outputs, limit, scanMax, counting, indexed, after);
+        List<SortField> parsed = fields.isBlank() ? List.of() : SortField.distinct(SortField.parse(fields));
+        return new Query(table, where, fields, parsed, outputs, limit, scanMax, counting, indexed, after);
     }
 
     /**
-     * The most entries or groups of one page; default: 1,000. A page has fewer if their keys and sorted fields exceed 4
-     * MiB.
+     * Returns a copy with the given maximum number of entries or groups per page. The default is 1,000. A page has
+     * fewer if their keys and sort fields exceed 4 MiB.
      *
-     * @throws IllegalArgumentException unless it is 1 to {@link #LIMIT_MAX}
+     * @throws IllegalArgumentException unless {@code entries} is 1 to {@link #LIMIT_MAX}
      */
     public Query limit(int entries) {
         if (entries < 1 || entries > LIMIT_MAX) {
@@ -115,31 +119,40 @@ public final class Query {
         return new Query(table, where, order, sortFields, outputs, entries, scanMax, counting, indexed, after);
     }
 
-    /** How many entries may be read before the search gives up; default: {@link #SCAN_MAX}. */
+    /**
+     * Returns a copy that may examine the given number of entries before the search fails with
+     * {@link SearchLimitException}. The default is {@link #SCAN_MAX}.
+     */
     public Query scanMax(long entries) {
         return new Query(table, where, order, sortFields, outputs, limit, entries, counting, indexed, after);
     }
 
-    /** Only counts the entries, all of them. */
+    /**
+     * Returns a copy that only counts the matching records, regardless of the page size. {@link Hits#count} has the
+     * result.
+     */
     public Query counting() {
         return new Query(table, where, order, sortFields, outputs, limit, scanMax, true, indexed, after);
     }
 
     /**
-     * Continues behind an entry of the same query.
+     * Returns a copy that continues after an entry or group from an earlier page of the same query.
      *
-     * @param position {@link Hits.Hit#position} of the entry, or that of a group; null to start at the beginning
+     * @param position {@link Hits#next}, or the position of a hit or group; null to start at the beginning
      */
     public Query after(byte @Nullable [] position) {
         return new Query(table, where, order, sortFields, outputs, limit, scanMax, counting, indexed, position);
     }
 
-    /** Reads the table even if an index would help, so that {@link Hits#gaps} counts all entries. */
+    /**
+     * Returns a copy that scans the table even if a secondary index applies, so that {@link Hits#gaps} counts all
+     * entries.
+     */
     public Query withoutIndex() {
         return new Query(table, where, order, sortFields, outputs, limit, scanMax, counting, false, after);
     }
 
-    /** False after {@link #withoutIndex}. */
+    /** Returns whether the search may use a secondary index: true unless {@link #withoutIndex} was called. */
     public boolean mayUseIndex() {
         return indexed;
     }
@@ -150,107 +163,121 @@ public final class Query {
     }
 
     /**
-     * Chooses the fields that {@link #select} takes from a value.
+     * Returns a copy with a projection: the fields that {@link #select} extracts from a value.
      *
-     * @param fields separated by commas; empty for none
-     * @throws IllegalArgumentException if they cannot be read, or if the query would both show fields and have groups
+     * @param fields the comma-separated fields; empty for none
+     * @throws IllegalArgumentException if the fields cannot be parsed, or the query would have both a projection and an
+     *     aggregation
      */
     public Query fields(String fields) {
         return with(Role.SHOW, fields);
     }
 
-    /** The fields that are chosen. */
+    /** Returns the comma-separated fields of the projection, or an empty string if there is none. */
     public String fields() {
         return outputs.text(Role.SHOW);
     }
 
     /**
-     * Answers with a group for each combination of the values of these fields, in their order. {@code date:day},
-     * {@code date:month} and {@code date:year} group by a part of a time in UTC.
+     * Returns a copy that groups the matching records by the given fields, like SQL's {@code GROUP BY}. The groups are
+     * sorted by those fields. {@code date:day}, {@code date:month} and {@code date:year} group by part of a timestamp
+     * in UTC.
      *
-     * @param fields separated by commas; empty for none
-     * @throws IllegalArgumentException if they cannot be read, or if the query would both show fields and have groups
+     * @param fields the comma-separated fields; empty for none
+     * @throws IllegalArgumentException if the fields cannot be parsed, or the query would have both a projection and an
+     *     aggregation
      */
     public Query groupBy(String fields) {
         return with(Role.GROUP, fields);
     }
 
-    /** The fields that make the groups. */
+    /** Returns the comma-separated grouping fields, or an empty string if there are none. */
     public String groupBy() {
         return outputs.text(Role.GROUP);
     }
 
     /**
-     * Answers with the exact sums of these fields, for each group or for all entries found.
+     * Returns a copy that computes the exact decimal sums of the given fields, per group or over all matching records.
+     * {@link Hits#groups} has the results.
      *
-     * @param fields separated by commas; empty for none
-     * @throws IllegalArgumentException if they cannot be read, or if the query would both show fields and have groups
+     * @param fields the comma-separated fields; empty for none
+     * @throws IllegalArgumentException if the fields cannot be parsed, or the query would have both a projection and an
+     *     aggregation
      */
     public Query sum(String fields) {
         return with(Role.SUM, fields);
     }
 
-    /** The fields that are added up. */
+    /** Returns the comma-separated fields to sum, or an empty string if there are none. */
     public String sum() {
         return outputs.text(Role.SUM);
     }
 
     /**
-     * Answers with the smallest values of these fields, for each group or for all entries found.
+     * Returns a copy that computes the minimum of each given field, per group or over all matching records.
+     * {@link Hits#groups} has the results.
      *
-     * @param fields separated by commas; empty for none
-     * @throws IllegalArgumentException if they cannot be read, or if the query would both show fields and have groups
+     * @param fields the comma-separated fields; empty for none
+     * @throws IllegalArgumentException if the fields cannot be parsed, or the query would have both a projection and an
+     *     aggregation
      */
     public Query min(String fields) {
         return with(Role.MIN, fields);
     }
 
-    /** The fields whose smallest values are asked for. */
+    /** Returns the comma-separated fields whose minimum is computed, or an empty string if there are none. */
     public String min() {
         return outputs.text(Role.MIN);
     }
 
     /**
-     * Answers with the greatest values of these fields, for each group or for all entries found.
+     * Returns a copy that computes the maximum of each given field, per group or over all matching records.
+     * {@link Hits#groups} has the results.
      *
-     * @param fields separated by commas; empty for none
-     * @throws IllegalArgumentException if they cannot be read, or if the query would both show fields and have groups
+     * @param fields the comma-separated fields; empty for none
+     * @throws IllegalArgumentException if the fields cannot be parsed, or the query would have both a projection and an
+     *     aggregation
      */
     public Query max(String fields) {
         return with(Role.MAX, fields);
     }
 
-    /** The fields whose greatest values are asked for. */
+    /** Returns the comma-separated fields whose maximum is computed, or an empty string if there are none. */
     public String max() {
         return outputs.text(Role.MAX);
     }
 
-    /** Whether the answer has {@link Hits#groups} in place of entries. */
+    /**
+     * Returns whether this query groups or aggregates, so that its result has {@link Hits#groups} instead of entries.
+     */
     public boolean isGrouped() {
         return outputs.isGrouped();
     }
 
     /**
-     * The names of the chosen fields, or of the values of a group, such as {@code date:month} and {@code sum(total)}.
+     * Returns the names of the result's columns: the projected fields, or the grouping fields and aggregates, such as
+     * {@code date:month} and {@code sum(total)}.
      */
     public List<String> columns() {
         return outputs.names();
     }
 
     /**
-     * The chosen fields of a value, by the names of {@link #columns}. Each is a {@code BigDecimal}, {@code String},
-     * {@code Boolean} or {@link Hits.Json}, or null if the value lacks it.
+     * Extracts the {@linkplain #fields(String) projected fields} from a JSON value, keyed by the names in
+     * {@link #columns}. Each is a {@code BigDecimal}, {@code String}, {@code Boolean} or {@link Hits.Json}, or null if
+     * the value lacks the field.
      *
-     * @param value null if it was erased
+     * @param value the JSON value; null if it was erased
      */
     public Map<String, @Nullable Object> select(byte @Nullable [] value) {
         return Projection.of(isGrouped() ? QueryOutputs.NONE : outputs, value, Long.MAX_VALUE);
     }
 
     /**
-     * As {@link #select}, in the memory that a server has for it.
+     * Extracts the projected fields like {@link #select}, but with a size limit that bounds a server's memory use.
      *
-     * @throws SearchLimitException if the fields are together twice as long as the longest value
+     * @throws SearchLimitException if the extracted fields together are about twice as long as the largest possible
+     *     value
      * @hidden
      */
     @Internal
@@ -259,7 +286,8 @@ public final class Query {
     }
 
     /**
-     * The answers of several ledgers as one, without their entries.
+     * Merges this query's results from several shards: the counts, groups and missing fields. The result contains no
+     * hits, which the caller merges itself.
      *
      * @hidden
      */
@@ -277,53 +305,53 @@ public final class Query {
                 page.groups());
     }
 
-    /** The table. */
+    /** Returns the table to query. */
     public TableName table() {
         return table;
     }
 
-    /** The conditions as they were written. */
+    /** Returns the conditions as given to {@link #where(String)}, or an empty string if there are none. */
     public String where() {
         return where.text();
     }
 
-    /** The order as it was written. */
+    /** Returns the sort fields as given to {@link #order(String)}, or an empty string if there are none. */
     public String order() {
         return order;
     }
 
-    /** The most entries of one page. */
+    /** Returns the maximum number of entries or groups per page. */
     public int limit() {
         return limit;
     }
 
-    /** How many entries may be read. */
+    /** Returns the maximum number of entries that the search may examine. */
     public long scanMax() {
         return scanMax;
     }
 
-    /** Whether the entries are only counted. */
+    /** Returns whether the query only counts the matching records; see {@link #counting}. */
     public boolean isCounting() {
         return counting;
     }
 
     /**
-     * The hit for an entry that was read without a search, or null if this query does not find it. Positions of such
-     * hits compare with each other, and with those of a search if the query has an order.
+     * Evaluates this query on a single entry, and returns its hit, or null if it does not match. The positions of such
+     * hits are comparable with each other and, if the query has a sort order, with those from a search.
      */
     public Hits.@Nullable Hit match(Revision entry) {
-        byte[] place = new QueryMatcher(criteria(), done -> {}).place(entry.value());
-        return place == null
+        byte[] sortKey = new QueryMatcher(criteria(), done -> {}).place(entry.value());
+        return sortKey == null
                 ? null
                 : new Hits.Hit(
                         entry.key(),
                         entry.sequence(),
-                        SearchPosition.ofOrder(SearchPosition.joined(place, entry.key())),
+                        SearchPosition.ofOrder(SearchPosition.joined(sortKey, entry.key())),
                         entry);
     }
 
     /**
-     * The parsed form.
+     * Returns the parsed form of this query, which the search engine executes.
      *
      * @hidden
      */
@@ -343,7 +371,10 @@ public final class Query {
                 grouped ? after : null);
     }
 
-    /** Where to continue, as given to {@link #after(byte[])}. */
+    /**
+     * Returns the position after which the search continues, as given to {@link #after(byte[])}; null to start at the
+     * beginning.
+     */
     public byte @Nullable [] after() {
         return after;
     }

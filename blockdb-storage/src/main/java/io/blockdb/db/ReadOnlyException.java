@@ -4,9 +4,9 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The database accepts no writes, and nothing was written. Either it was opened read-only, or something failed, which
- * is the cause. If the message says that the database keeps trying, the write can be repeated later. Otherwise the
- * database must be opened again.
+ * Thrown if the database accepts no writes. Nothing was written. Either the database was opened read-only, or an
+ * earlier operation failed, and that failure is this exception's cause. If the message says that the database keeps
+ * trying, retry the write later. Otherwise, reopen the database.
  */
 public final class ReadOnlyException extends IOException {
     private static final long serialVersionUID = 1L;

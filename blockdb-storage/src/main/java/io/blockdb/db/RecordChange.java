@@ -14,18 +14,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What has happened to one record between two moments. Times are microseconds since the Unix epoch. The arrays are not
- * copied.
+ * Describes how one record changed between two snapshots. Timestamps are in microseconds since the Unix epoch. The
+ * arrays are not copied.
  *
- * @param key its key
- * @param kind the net effect. A record that was added and then corrected is added. One that was changed back is changed
- * @param before its value at the first moment; null if it was absent
- * @param after its value at the second moment; null if it was absent
- * @param previous the last value that both came and went between the moments, or null
- * @param events the oldest first. Of more than {@value #EVENTS_MAX}, only those of the newest revisions
- * @param eventCount the number of all events
- * @param baseSequence its newest revision at the first moment, also if that is a delete or had expired; -1 if there is
- *     none
+ * @param key the record's key
+ * @param kind the net change. A record that was added and then updated counts as added, and one that was changed and
+ *     changed back counts as changed
+ * @param before the record's value in the earlier snapshot; null if it was absent
+ * @param after the record's value in the later snapshot; null if it was absent
+ * @param previous the newest value that was both written and then replaced, deleted or expired between the snapshots;
+ *     null if there is none
+ * @param events the individual changes, oldest first. If there are more than {@value #EVENTS_MAX}, only those of the
+ *     newest revisions are listed
+ * @param eventCount the total number of events, including unlisted ones
+ * @param baseSequence the sequence of the record's newest revision in the earlier snapshot, even if that is a delete or
+ *     had expired; -1 if there is none
  */
 public record RecordChange(
         byte[] key,
@@ -36,26 +39,26 @@ public record RecordChange(
         List<Event> events,
         long eventCount,
         long baseSequence) {
-    /** The most events that are listed for a record. */
+    /** The maximum number of events that are listed for one record. */
     public static final int EVENTS_MAX = 100;
 
-    /** What can happen to a record. */
+    /** The kind of a change to a record. */
     public enum Kind {
-        /** An absent key got a value. */
+        /** A value was written to an absent key. */
         ADDED,
-        /** A present key got a value, perhaps the same one. */
+        /** A value was written to a present key. It may equal the previous value. */
         CHANGED,
         /** The key was deleted. */
         DELETED,
-        /** The value reached the end of its lifetime. */
+        /** The value reached its expiry time. */
         EXPIRED,
-        /** The value, or an earlier one, was erased. */
+        /** The record's current value, or an earlier one, was erased. */
         ERASED;
 
         /**
-         * The kind with a name in lower case.
+         * Parses a kind from its name in lower case, such as {@code added}.
          *
-         * @throws IllegalArgumentException if there is none
+         * @throws IllegalArgumentException if no kind has this name
          */
         public static Kind parse(String name) {
             return Arrays.stream(values())
@@ -72,15 +75,15 @@ public record RecordChange(
     }
 
     /**
-     * One thing that has happened.
+     * A single change to a record: a write, delete, expiry or erasure.
      *
-     * @param kind what it is
-     * @param sequence the revision that was written, has expired or was erased
-     * @param timestamp when it has happened
-     * @param author who did it, as the ledger has it; empty for an expiry
+     * @param kind the kind of change
+     * @param sequence the sequence of the revision that was written, expired or was erased
+     * @param timestamp when the change happened, in microseconds since the Unix epoch
+     * @param author who made the change, in the stored form that {@link Author#parse} reads; empty for an expiry
      */
     public record Event(Kind kind, long sequence, long timestamp, String author) {
-        /** When it has happened. */
+        /** Returns the {@link #timestamp} as an {@link Instant}. */
         public Instant time() {
             return TimeText.instant(timestamp);
         }
@@ -93,16 +96,18 @@ public record RecordChange(
     }
 
     /**
-     * A value of the record.
+     * One value of a changed record, with the metadata of its entry.
      *
-     * @param sequence the sequence of its entry
-     * @param height the height of its block
-     * @param timestamp the time of its block
-     * @param author who wrote it, as the ledger has it
-     * @param expiresAt when it expires; 0 if never
-     * @param erasureSequence the entry that has erased it, at any time; -1 if there is none
-     * @param length the number of its bytes
-     * @param bytes null if it was erased, was not asked for, or is withheld from a verified call
+     * @param sequence the sequence of the entry
+     * @param height the height of the entry's block
+     * @param timestamp the timestamp of that block, in microseconds since the Unix epoch
+     * @param author who wrote the value, in the stored form that {@link Author#parse} reads
+     * @param expiresAt the expiry time, in microseconds since the Unix epoch; 0 if the value never expires
+     * @param erasureSequence the sequence of the entry that erased the value, even if that was after the compared
+     *     period; -1 if the value is not erased
+     * @param length the length of the value in bytes
+     * @param bytes the value; null if it was erased, was not requested, is withheld from a verified call, or is too
+     *     long for the activity log
      */
     public record Value(
             long sequence,
@@ -113,34 +118,37 @@ public record RecordChange(
             long erasureSequence,
             int length,
             byte @Nullable [] bytes) {
-        /** The time of its block. */
+        /** Returns the {@link #timestamp} as an {@link Instant}. */
         public Instant time() {
             return TimeText.instant(timestamp);
         }
 
-        /** When it expires; empty if never. */
+        /** Returns the expiry time, or empty if the value never expires. */
         public Optional<Instant> expiry() {
             return TimeText.expiry(expiresAt);
         }
 
-        /** The beginning of the value, for people. */
+        /** Returns the start of the value in human-readable form, or a placeholder if its bytes are unavailable. */
         @Override
         public String toString() {
             return bytes != null ? KeyText.of(bytes) : erasureSequence >= 0 ? "(erased)" : "(" + length + " bytes)";
         }
     }
 
-    /** As {@link FieldChange#between}, for {@link #before} and {@link #after}. */
+    /**
+     * Returns the JSON fields that differ between {@link #before} and {@link #after}. Returns null if either value is
+     * absent or has no bytes, or if {@link FieldChange#between} cannot compare them.
+     */
     public @Nullable List<FieldChange> fields() {
         return before == null || after == null ? null : FieldChange.between(before.bytes, after.bytes);
     }
 
-    /** Those of {@link #before}, {@link #previous} and {@link #after} that are there. */
+    /** Returns {@link #before}, {@link #previous} and {@link #after} in that order, omitting those that are null. */
     public List<Value> values() {
         return Stream.of(before, previous, after).filter(Objects::nonNull).toList();
     }
 
-    /** The net effect for people, such as {@code changed 'INV-1': amount 120 -> 1200}. */
+    /** Returns the net change in human-readable form, such as {@code changed 'INV-1': amount 120 -> 1200}. */
     @Override
     public String toString() {
         List<FieldChange> fields = fields();

@@ -3,41 +3,42 @@ package io.blockdb.db;
 import java.util.List;
 
 /**
- * What a repair did, and what it could not do.
+ * The result of {@link Repair#repair}: what was repaired, and what could not be.
  *
- * @param repaired whether the repair left nothing to do, as far as it knows. Verify again to be certain
- * @param quarantine where the damaged files are kept, relative to the data directory; empty if there are none
- * @param steps what was done, in order
- * @param losses blocks of the ledger that remain lost
- * @param notRepaired what remains to be done, one sentence each
+ * @param repaired whether all known problems were fixed. Verify the database again to be certain
+ * @param quarantine the directory that now contains the corrupt files, relative to the data directory; empty if there
+ *     are none
+ * @param steps the actions that were taken, in order
+ * @param losses the ranges of ledger blocks that remain lost
+ * @param notRepaired one sentence for each remaining problem
  */
 public record RepairReport(
         boolean repaired, String quarantine, List<Step> steps, List<Loss> losses, List<String> notRepaired) {
     /**
-     * A step of the repair.
+     * One action of a repair.
      *
-     * @param file the file, relative to the data directory
-     * @param what what was done to the file
+     * @param file the affected file, relative to the data directory
+     * @param what a description of what was done to the file
      */
     public record Step(String file, String what) {}
 
     /**
-     * A gap in the ledger.
+     * A range of ledger blocks that could not be recovered.
      *
      * @param file the segment that contained the blocks, relative to the data directory
-     * @param fromHeight height of the first lost block
-     * @param toHeight height of the next good block, or -1 if everything up to the end is lost. If it equals {@code
-     *     fromHeight}, no block is lost, but the two blocks around the gap do not follow each other
-     * @param fromSequence sequence of the first lost entry
-     * @param toSequence sequence of the next good entry, or -1 if not known
-     * @param keys the lost keys that the index still knows, at most {@value #KEYS_MAX}
+     * @param fromHeight the height of the first lost block
+     * @param toHeight the height of the next intact block, or -1 if everything up to the end is lost. If it equals
+     *     {@code fromHeight}, no block is lost, but the hash chain is broken at that height
+     * @param fromSequence the sequence of the first lost entry
+     * @param toSequence the sequence of the next intact entry, or -1 if it is unknown
+     * @param keys the keys of the lost entries that the index still contains, at most {@value #KEYS_MAX}
      */
     public record Loss(
             String file, long fromHeight, long toHeight, long fromSequence, long toSequence, List<LostKey> keys) {
-        /** The most keys that are listed. */
+        /** The maximum number of lost keys that are listed for one loss. */
         public static final int KEYS_MAX = 10_000;
     }
 
-    /** The key of a lost entry. The array is not copied. */
+    /** The table, key and sequence of a lost entry. The array is not copied. */
     public record LostKey(String table, byte[] key, long sequence) {}
 }

@@ -12,91 +12,98 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the writes of a database in order and has them applied. An embedded database applies its own writes. A member of
- * a cluster hands them to its group, which applies them on every member.
+ * The strategy that orders a database's writes, and gets them applied. A standalone database applies its own writes
+ * directly. A cluster member submits them to its Raft group, which applies them on every member. A <i>group</i> of
+ * batches is the unit of group commit.
  *
- * <p>Threading: one thread at a time calls {@link #replicate}; the other methods may be called from any thread.
+ * <p>Threading: one thread at a time calls {@link #replicate}. The other methods may be called from any thread.
  *
  * @hidden
  */
 @Internal
 public interface Replication {
-    /** The share of a group that needs a block of its own, in percent. */
+    /** The {@code share}, in percent, of a group of batches that fills a whole block. */
     int WHOLE_BLOCK = 100;
 
-    /** A writer has handed in a batch. Does not wait. */
+    /** Signals that a writer has queued a batch for commit. This must not block. */
     default void batchArrived() {}
 
-    /** Returns once another group can be committed. What is written in the meantime becomes part of that group. */
+    /** Blocks until another group of batches can be submitted. Batches that arrive in the meantime join that group. */
     default void awaitRoom() {}
 
     /**
-     * Commits a group of batches. May block while too much is under way.
+     * Commits a group of batches. This may block while too many groups are in flight.
      *
-     * <p>The future completes once the group is durable, applied to this database and visible to its readers. It must
-     * complete in every case, also when the cluster ends: closing the database waits for it. Groups may complete in any
-     * order.
+     * <p>The future completes once the group is durable, applied to this database, and visible to its readers. It must
+     * always complete, even when the cluster shuts down, because closing the database waits for it. Groups may complete
+     * in any order.
      *
-     * @param batches at least one, prepared
-     * @return the outcome of each batch, in order. It fails with a {@link ReadOnlyException} or a
-     *     {@link io.blockdb.ledger.DiskFullException} if nothing was written, with an {@link OutcomeUnknownException}
-     *     if it is not known whether something was, and with another {@link IOException} if the decision could not be
-     *     made; then nothing was written either
+     * @param batches at least one batch, each already {@linkplain Batch#prepare prepared}
+     * @return the outcome of each batch, in order. The future fails with an {@link OutcomeUnknownException} if the
+     *     batches may have been written. It fails with a {@link ReadOnlyException} or
+     *     {@link io.blockdb.ledger.DiskFullException} if nothing was written, and with another {@link IOException} if
+     *     the batches could not be validated, in which case nothing was written either
      */
     CompletableFuture<List<Outcome>> replicate(List<Batch> batches);
 
     /**
-     * As {@link #replicate(List)}, for a group that may share its block with those of other members.
+     * Commits a group of batches like {@link #replicate(List)}, and allows merging it into one block with other
+     * members' groups.
      *
-     * @param share how much of a block it fills: 1 to {@link #WHOLE_BLOCK}
+     * @param share the percentage of a block that the group fills: 1 to {@link #WHOLE_BLOCK}
      */
     default CompletableFuture<List<Outcome>> replicate(List<Batch> batches, int share) {
         return replicate(batches);
     }
 
     /**
-     * Returns once the ledger's first blocks may be signed. A cluster allows it after a majority of its members has
-     * reported the same root.
+     * Blocks until a checkpoint of the ledger's first blocks may be signed. A cluster allows that once a majority of
+     * its members has reported the same root.
      *
-     * @param blocks how many blocks the signature is to cover
-     * @param root root of the tree of these blocks, as this database has it
-     * @throws CannotSignException if they may not be signed now, and why
+     * @param blocks the number of blocks that the checkpoint will cover
+     * @param root this replica's Merkle root over those blocks
+     * @throws CannotSignException if the blocks may not be signed now; the message gives the reason
      */
     void awaitAgreement(long blocks, Hash root) throws IOException;
 
-    /** Waits some seconds if another node is about to introduce this node's key. The caller holds no lock. */
+    /**
+     * Waits for a few seconds if another member is about to vouch for this member's new signing key. The caller must
+     * hold no lock.
+     */
     default void awaitKey() {}
 
     /**
-     * Called before a batch is proposed that needs a higher level of the rules than the ledger has.
+     * Checks that all members support a feature version. This is called before proposing a batch that needs a higher
+     * version than the ledger has.
      *
-     * @throws RefusedException if a member might not be able to apply that level
+     * @throws RefusedException if a member might not support that version
      */
     default void requireLevel(int level) {}
 
-    /** Whether all members can apply a level of the rules. While one cannot, this answers at once. */
+    /** Returns whether all members support a feature version. While one does not, this returns without waiting. */
     default boolean allKnow(int level) {
         return true;
     }
 
-    /** Passes the waiting breaks on to the members that answer. */
+    /** Sends the recording gaps (breaks) that are not in the ledger yet to the reachable members. */
     default void shareBreaks(List<Break> waiting) {}
 
-    /** Whether this database does the background work that writes for all members. */
+    /** Returns whether this database runs the background tasks that write on behalf of all members. */
     default boolean leads() {
         return true;
     }
 
-    /** The lock manager of the cluster, or null if this database's locks concern no other node. */
+    /** Returns the cluster's lock manager, or null if this database's locks are purely local. */
     default @Nullable DistributedLocks locks() {
         return null;
     }
 
-    /** Names of the other nodes that keep this ledger. Each signs with keys of its own. */
+    /** Returns the names of the other nodes that replicate this ledger. Each signs with its own keys. */
     Set<String> otherNodes();
 
     /**
-     * Asks the other nodes for their keys. A replication that cannot ask assumes that they sign, and may have any key.
+     * Queries the other nodes for their signing keys. The default implementation sends no request, and assumes that
+     * each node can sign and may hold any key.
      */
     default KeyCensus census() {
         return new KeyCensus(otherNodes().stream()
@@ -104,10 +111,13 @@ public interface Replication {
                 .toList());
     }
 
-    /** This node has replaced lost keys. Waits some seconds until every node has a key. The caller holds no lock. */
+    /**
+     * Waits for a few seconds until every node has a signing key, after this node has replaced lost keys. The caller
+     * must hold no lock.
+     */
     default void awaitNewKeys() {}
 
-    /** Why this node does not get a key that can sign, or null. */
+    /** Returns why this node cannot obtain a usable signing key, or null if there is no such problem. */
     default @Nullable String keyProblem() {
         return null;
     }

@@ -8,10 +8,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 
 /**
- * A page cache, a limit for memtables, and threads that several open databases of one process share. Without it, each
- * database has its own threads, and takes that memory from a budget that depends on the heap. All other caches belong
- * to that budget in either case ({@code docs/operate/memory.md}).
- *
+ * A page cache, a memtable budget and background threads that several databases in one process can share. Without
+ * shared resources, each database has its own threads, and takes that memory from a process-wide budget that depends on
+ * the heap size. All other caches use the process-wide budget in either case; see {@code docs/operate/memory.md}.
  * <pre>{@code
  * try (Resources shared = new Resources(256 << 20, 256 << 20, 2)) {
  *     Options options = Options.defaults().withResources(shared);
@@ -22,18 +21,20 @@ import java.util.concurrent.ScheduledExecutorService;
  * }
  * }</pre>
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class Resources implements AutoCloseable {
     private final SharedResources shared;
 
     /**
-     * Reserves nothing yet: memory is taken and threads are started when they are needed.
+     * Creates shared resources. Memory is allocated, and threads are started, only on demand.
      *
-     * @param pageCacheSize bytes for pages of the index, instead of {@link Options#pageCacheSize}
-     * @param memtableMemory bytes for entries that are not in SSTables yet, in all databases together. A database still
-     *     flushes a memtable that reaches its own {@link Options#memtableSizeLimit}
-     * @param threads how many databases can flush at the same time. As many can compact meanwhile
+     * @param pageCacheSize the size in bytes of the shared cache for SSTable pages, which replaces
+     *     {@link Options#pageCacheSize}
+     * @param memtableMemory the total size in bytes of the memtables of all databases. A database still flushes a
+     *     memtable that reaches its own {@link Options#memtableSizeLimit}
+     * @param threads the number of databases that can flush concurrently. The same number can compact at the same time
+     * @throws IllegalArgumentException if {@code memtableMemory} or {@code threads} is not positive
      */
     public Resources(long pageCacheSize, long memtableMemory, int threads) {
         if (memtableMemory <= 0 || threads <= 0) {
@@ -52,7 +53,7 @@ public final class Resources implements AutoCloseable {
         return shared;
     }
 
-    /** Ends the threads. Close the databases first: they cannot flush without them. */
+    /** Shuts down the shared threads. Close the databases first, because they cannot flush without these threads. */
     @Override
     public void close() {
         shared.threads().shutdown();

@@ -24,25 +24,27 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Creates databases from backups. */
+/** Restores databases from snapshot backups. */
 public final class Restore {
     private static final Logger LOG = LoggerFactory.getLogger(Restore.class);
 
     private Restore() {}
 
     /**
-     * Creates a database from a backup. Without its private keys the database can be read and written, but it signs
-     * nothing until it gets a key. Blocks that somebody has written to the backup count as unsigned, and cause a
-     * warning in the log.
+     * Verifies a snapshot backup, and creates a database from it. If the backup has no private keys, the database can
+     * be read and written, but signs nothing until it gets a key. Blocks that were written directly to the backup count
+     * as unsigned, and cause a warning in the log.
      *
-     * @param directory a directory that is empty or does not exist. It opens as a database only when it is complete. A
-     *     damaged time stamp is left out, and listed in its file {@code LOST.jsonl}
-     * @param options how to open the database
-     * @param trusted keys that must have signed every block. Null to use the keys that the backup itself names, which
-     *     detects damage but not forgery
-     * @throws BackupRefusedException if the directory is not empty, or the backup cannot be proved
-     * @throws io.blockdb.ledger.DiskFullException if there is too little space; the next call continues
-     * @throws IOException if a file cannot be read or written; the next call continues
+     * @param backup the directory of the backup
+     * @param directory the destination, which must be empty or not exist. It can be opened as a database only once the
+     *     restore is complete. A corrupt time stamp is omitted, and listed in the file {@code LOST.jsonl} there
+     * @param options the options with which the new database is opened during the restore
+     * @param trusted the keys that must have signed every block. Null to use the keys in the backup itself, which
+     *     detects corruption but not forgery
+     * @param progress receives the number of bytes processed, and the total number
+     * @throws BackupRefusedException if the destination is not empty, or the backup fails verification
+     * @throws io.blockdb.ledger.DiskFullException if there is too little disk space; the next call resumes the restore
+     * @throws IOException if a file cannot be read or written; the next call resumes the restore
      */
     public static RestoreReport restore(
             Path backup, Path directory, Options options, @Nullable CheckpointVerifier trusted, CopyProgress progress)
@@ -51,7 +53,7 @@ public final class Restore {
     }
 
     /**
-     * The same for a program without a log.
+     * Restores a snapshot backup, and passes warnings to a callback instead of the log.
      *
      * @hidden
      */
@@ -72,7 +74,8 @@ public final class Restore {
     }
 
     /**
-     * As {@link #restore}, but leaves out the blocks after the checkpoint. If there are any, the database is read-only.
+     * Restores a snapshot backup only up to its signed checkpoint. If that omits blocks, the restored database is
+     * read-only.
      *
      * @hidden
      */
@@ -83,17 +86,17 @@ public final class Restore {
         return new BackupRestore(backup, directory, options, trusted, Restore::open, progress).run(true, LOG::warn);
     }
 
-    /** Whether a directory is a backup of a cluster with shards, finished or not. */
+    /** Returns whether a directory is a snapshot backup of a sharded cluster, complete or not. */
     public static boolean hasShards(Path backup, Options options) throws IOException {
         return CutRestore.hasShards(options.environment().fileSystem(), backup);
     }
 
     /**
-     * As {@link #restore}, for a backup of all shards. The directory gets shard 0, and {@code shards/N} in it gets
-     * shard N.
+     * Restores a snapshot backup of all shards, with the same checks as {@link #restore}. Shard 0 goes into
+     * {@code directory}, and shard N into its subdirectory {@code shards/N}.
      *
-     * @param trusted a verifier for each ledger, or none at all
-     * @return by shard
+     * @param trusted a verifier for each ledger; empty to use the keys in the backup itself
+     * @return the report of each shard, in shard order
      */
     public static List<RestoreReport> restoreShards(
             Path backup, Path directory, Options options, List<CheckpointVerifier> trusted, CopyProgress progress)
@@ -102,7 +105,7 @@ public final class Restore {
     }
 
     /**
-     * The same for a program without a log.
+     * Restores a snapshot backup of all shards, and passes warnings to a callback instead of the log.
      *
      * @hidden
      */
@@ -118,7 +121,10 @@ public final class Restore {
         return new CutRestore(backup, directory, options, trusted, Restore::open, progress).run(warnings);
     }
 
-    /** Nothing is erased by age meanwhile, because the ledger may lack a hold. */
+    /**
+     * Opens a database during its restore. Age-based erasure is disabled, because the restored ledger may lack a legal
+     * hold.
+     */
     static RestoredLedger open(Path directory, Options options) throws IOException {
         return new Opened(BlockDb.open(directory, options.withBackgroundErasure(false)));
     }

@@ -6,13 +6,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What to take from a continuous backup.
+ * Selects what to restore from a continuous backup, and how strictly to verify it.
  *
- * @param trusted a verifier for each ledger; or none, to trust the keys that the ledgers name
- * @param height of the last block to restore, or null. Not with shards
- * @param time no later block is restored, or null; in microseconds since the Unix epoch
- * @param laterProtections whether to carry the holds, longer periods, revoked rights and retired keys of the blocks
- *     that are left out
+ * @param trusted a verifier for each ledger; empty to trust the keys that the ledgers themselves contain
+ * @param height the height of the last block to restore; null for no limit. Not supported with shards
+ * @param time the latest block timestamp to restore, in microseconds since the Unix epoch; null for no limit
+ * @param laterProtections whether to reapply the legal holds, longer retention periods, permission revocations and key
+ *     retirements of the omitted blocks
  * @hidden
  */
 @Internal
@@ -22,18 +22,18 @@ public record RestoreRequest(
         @Nullable Long time,
         Mode mode,
         boolean laterProtections) {
-    /** A request that carries the later protections. */
+    /** Creates a request with {@code laterProtections} enabled. */
     public RestoreRequest(List<CheckpointVerifier> trusted, @Nullable Long height, @Nullable Long time, Mode mode) {
         this(trusted, height, time, mode, true);
     }
 
-    /** What a restore does with a backup that it cannot prove as a whole. */
+    /** Selects what a restore does if part of the backup fails verification. */
     public enum Mode {
-        /** It refuses the backup. */
+        /** Rejects the whole backup. */
         STRICT,
-        /** It ends at the last restore point that the trusted keys have signed. */
+        /** Restores up to the last restore point that the trusted keys have signed. */
         DROP_UNSIGNED,
-        /** It also ends before lost blocks, and records lost values as erased. */
+        /** Acts like {@link #DROP_UNSIGNED}, but also stops before lost blocks, and records lost values as erased. */
         SALVAGE
     }
 }

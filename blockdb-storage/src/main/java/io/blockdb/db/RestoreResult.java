@@ -5,14 +5,14 @@ import io.blockdb.db.results.ProtectionReport;
 import java.util.List;
 
 /**
- * What a restore has made, and what it could not take. The file {@link #LOST} has the details.
+ * The result of a restore, with counts of what could not be restored. The file {@link #LOST} has the details.
  *
- * @param lostEntries entries of the backup after the last block that was proved
- * @param lostValues values of restored entries that are missing although nothing has erased them
- * @param damagedObjects objects that were missing or damaged, also if others had the same content
- * @param missingKeys ids of the backup keys that some objects need and the key file lacks. Nobody can tell what these
- *     objects have
- * @param protections those of the blocks that were left out
+ * @param lostEntries the number of entries in the backup after the last verified block
+ * @param lostValues the number of restored entries whose values are missing although they were never erased
+ * @param damagedObjects the number of missing or corrupt objects, even if other objects had the same content
+ * @param missingKeys the ids of the encryption keys that some objects need but the key file lacks. The contents of
+ *     those objects are unknown
+ * @param protections what was done with the legal holds and other protections in the omitted blocks
  * @hidden
  */
 @Internal
@@ -23,26 +23,29 @@ public record RestoreResult(
         long damagedObjects,
         List<String> missingKeys,
         ProtectionReport protections) {
-    /** The name of the list in the restored directory. */
+    /** The name of the file in the restored directory that lists what was lost. */
     public static final String LOST = "LOST.jsonl";
 
-    /** The result of a restore that had all keys. */
+    /** Creates a result without missing encryption keys or later protections. */
     public RestoreResult(BucketReport report, long lostEntries, long lostValues, long damagedObjects) {
         this(report, lostEntries, lostValues, damagedObjects, List.of());
     }
 
-    /** The result of a restore that has found no later protections. */
+    /** Creates a result without later protections. */
     public RestoreResult(
             BucketReport report, long lostEntries, long lostValues, long damagedObjects, List<String> missingKeys) {
         this(report, lostEntries, lostValues, damagedObjects, missingKeys, ProtectionReport.NONE);
     }
 
-    /** The same result with other {@link #protections}. */
+    /** Returns a copy with {@link #protections} replaced. */
     public RestoreResult with(ProtectionReport found) {
         return new RestoreResult(report, lostEntries, lostValues, damagedObjects, missingKeys, found);
     }
 
-    /** Whether the restored ledgers may differ from the original ones, so that a write would fork them. */
+    /**
+     * Returns whether the restored database is read-only. It is if its ledgers may differ from the originals, because a
+     * write would then fork them.
+     */
     public boolean isReadOnly() {
         return report.blocksLeftOut() > 0 || lostValues > 0 || !missingKeys.isEmpty();
     }

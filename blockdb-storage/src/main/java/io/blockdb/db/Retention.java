@@ -17,14 +17,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The retention rules and legal holds of a database. Both are entries of the ledger, and bind everybody: an erasure
- * that breaks one is refused with {@link RefusedException.Reason#RETAINED}. The first use raises the level of the
- * ledger, so older releases no longer open it.
+ * Manages a database's retention rules and legal holds. Both are stored in the ledger, and apply to every caller: an
+ * erasure that violates one is rejected with {@link RefusedException.Reason#RETAINED}. The first use raises the
+ * ledger's feature version, so releases that predate retention can no longer open it.
  *
- * <p>Each change records an author, which may be an empty string, and returns once it is durable. If the database
- * continues another one, a warning in the log says that a hold or its release must be repeated there.
+ * <p>Each change records an author, which may be an empty string, and returns once it is durable. If this database is
+ * the successor of another one, a logged warning reminds you to place or release a hold there too.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class Retention {
     private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
@@ -39,62 +39,69 @@ public final class Retention {
         this.sweeper = sweeper;
     }
 
-    /** The rule of a table; {@link RetentionRule#NONE} if it has none. */
+    /** Returns a table's retention rule, or {@link RetentionRule#NONE} if it has none. */
     public RetentionRule rule(TableName table) throws IOException {
         return RetentionReader.rule(views.get(), table);
     }
 
     /**
-     * Refuses the erasure of a table's values until they have an age, also of those that exist already. This cannot be
-     * undone.
+     * Sets a table's minimum retention period: values younger than {@code period}, including existing ones, cannot be
+     * erased. The period can later be extended, but never shortened.
      *
-     * @throws RefusedException if the table does not exist, or the period is shorter than before or longer than that of
-     *     {@link #eraseAfter}
+     * @throws IllegalArgumentException if the period is negative, is not a whole number of seconds, or exceeds 1,000
+     *     years
+     * @throws RefusedException if the table does not exist, or the period is shorter than the current one or longer
+     *     than that of {@link #eraseAfter}
      */
     public Commit keep(TableName table, Duration period, String author) throws IOException {
         return writePath.define(List.of(Operation.SetRetention.of(table, period, null)), author);
     }
 
     /**
-     * Has a table's values erased in the background once they have an age, also those that exist already, and also the
-     * newest value of a key.
+     * Sets the age at which a table's values are erased in the background. This also applies to existing values, and to
+     * the newest value of each key.
      *
-     * @param period zero switches this off
+     * @param period a whole number of seconds, at most 1,000 years; zero disables age-based erasure
      * @throws RefusedException if the table is not erasable, or the period is shorter than that of {@link #keep}
      */
     public Commit eraseAfter(TableName table, Duration period, String author) throws IOException {
         return writePath.define(List.of(Operation.SetRetention.of(table, null, period)), author);
     }
 
-    /** Counts the values that {@link #eraseAfter} would erase at once. It reads the ledger for up to 15 seconds. */
+    /**
+     * Counts the values that {@link #eraseAfter} with this period would erase immediately, and changes nothing. This
+     * scans the ledger for up to 15 seconds.
+     */
     public DueCount countDue(TableName table, Duration period) throws IOException {
         return sweeper.countDue(views.get(), table, Duration.ofSeconds(RetentionRule.seconds(period)));
     }
 
     /**
-     * Erases now what {@link #eraseAfter} would erase in the background, and returns when the bytes are overwritten and
-     * their space is free. It trusts the clock, even if that has just leapt ahead.
+     * Runs age-based erasure now, for all tables with an {@link #eraseAfter} period. It returns once the values are
+     * overwritten on disk, and their space is reclaimed. Unlike the background task, it trusts a clock that has just
+     * jumped ahead.
      *
      * @return the number of values that were erased
-     * @throws RefusedException if a table has such a rule, and the erasure {@linkplain #waitsFor waits} for
-     *     {@link #resume}
+     * @throws RefusedException if a table has such a period, and age-based erasure is {@linkplain #waitsFor paused}
+     *     until {@link #resume}
      */
     public long eraseDue() throws IOException {
         return sweeper.eraseDue();
     }
 
     /**
-     * Why the erasure by age waits for {@link #resume}: a sentence for each restore, recovery or repair that may have
-     * lost a hold or a longer period. Empty if it does not wait.
+     * Returns why age-based erasure is paused until {@link #resume}: one sentence for each restore, recovery or repair
+     * that may have lost a legal hold or a longer retention period. The list is empty if there is no such pause.
      */
     public List<String> waitsFor() throws IOException {
         return writePath.breaks().unresumed().stream().map(Break::sentence).toList();
     }
 
     /**
-     * Lets the erasure by age go on, and records that in the ledger. First repeat the holds and periods that were lost.
+     * Resumes age-based erasure after a restore, recovery or repair, and records that in the ledger. First reapply any
+     * legal holds and retention periods that were lost.
      *
-     * @return what it has {@linkplain #waitsFor waited for}. If that is empty, nothing was written
+     * @return the {@linkplain #waitsFor reasons for the pause}. If the list is empty, nothing was written
      */
     public List<String> resume(String author) throws IOException {
         long now = views.get().timeMicros();
@@ -106,7 +113,8 @@ public final class Retention {
     }
 
     /**
-     * Pauses the background erasure whenever there is a reason. Health asks for it too, so the answer must be quick.
+     * Pauses background erasure whenever the supplier returns a non-null reason. Health checks call the supplier too,
+     * so it must be fast.
      *
      * @hidden
      */
@@ -116,12 +124,15 @@ public final class Retention {
     }
 
     /**
-     * Places a hold. Placing the same hold again writes nothing.
+     * Places a legal hold, which prevents the erasure of values under a key prefix until it is released. Placing the
+     * same hold again writes nothing.
      *
-     * @param name 1 to 64 letters, digits, - and _
-     * @param prefix of the keys that it covers, at most 1,024 bytes; empty for all keys
-     * @param reason at most 4,096 bytes of UTF-8. It stays in the ledger for good
-     * @throws RefusedException if the table does not exist, or another hold has the name
+     * @param name 1 to 64 ASCII letters, digits, hyphens and underscores
+     * @param prefix the prefix of the keys to protect, at most 1,024 bytes; empty for all keys
+     * @param reason why the hold is placed: not blank, and at most 4,096 bytes of UTF-8. It stays in the ledger
+     *     permanently
+     * @throws IllegalArgumentException if the name, the prefix or the reason is invalid
+     * @throws RefusedException if the table does not exist, or a different active hold has the name
      */
     public Commit placeHold(String name, TableName table, byte[] prefix, String reason, String author)
             throws IOException {
@@ -129,10 +140,10 @@ public final class Retention {
     }
 
     /**
-     * Releases a hold. Values that became due meanwhile are erased soon.
+     * Releases a legal hold. Values that reached their erase-after age during the hold are erased soon afterwards.
      *
-     * @param reason may be empty
-     * @throws RefusedException if no hold of this name stands
+     * @param reason why the hold is released; may be empty
+     * @throws RefusedException if no active hold has this name
      */
     public Commit releaseHold(String name, String reason, String author) throws IOException {
         return defineAndRemind(new Operation.ReleaseHold(name, reason), author, "release");
@@ -144,7 +155,7 @@ public final class Retention {
         return commit;
     }
 
-    /** The holds that stand, sorted by name. */
+    /** Returns the active legal holds, sorted by name. */
     public List<Hold> holds() throws IOException {
         return RetentionReader.holds(views.get());
     }

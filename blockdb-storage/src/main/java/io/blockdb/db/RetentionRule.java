@@ -5,13 +5,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * How long the values of a table must stay, and when they go. The age of a value counts from the time of its block.
+ * A table's retention policy: how long values must be kept, and when they are erased automatically. A value's age is
+ * measured from the timestamp of its block.
  *
- * @param keep younger values cannot be erased; zero for no limit
- * @param eraseAfter older values are erased in the background; zero for never
+ * @param keep the minimum retention period, during which a value cannot be erased; zero for none
+ * @param eraseAfter the age at which a value is erased in the background; zero for never
  */
 public record RetentionRule(Duration keep, Duration eraseAfter) {
-    /** The rule of a table that was given none. */
+    /** The rule of a table without retention settings: no minimum period, and no automatic erasure. */
     public static final RetentionRule NONE = new RetentionRule(Duration.ZERO, Duration.ZERO);
 
     private static final Pattern PERIOD = Pattern.compile("([1-9][0-9]{0,10})([shdy])");
@@ -20,7 +21,12 @@ public record RetentionRule(Duration keep, Duration eraseAfter) {
     private static final long DAY = 24 * HOUR;
     private static final long YEARS_MAX = 1000;
 
-    /** @throws IllegalArgumentException if a period is not valid, or values would be erased while they must stay */
+    /**
+     * Validates the periods.
+     *
+     * @throws IllegalArgumentException if a period is negative, is not a whole number of seconds or exceeds 1,000
+     *     years, or if {@code eraseAfter} is non-zero and shorter than {@code keep}
+     */
     public RetentionRule {
         long kept = seconds(keep);
         long erased = seconds(eraseAfter);
@@ -30,7 +36,10 @@ public record RetentionRule(Duration keep, Duration eraseAfter) {
         }
     }
 
-    /** Rounded up, so that a period is never shorter than as many years of the calendar. */
+    /**
+     * Converts years to days, at 365.25 days per year. The result is rounded up, so that it is never shorter than that
+     * many calendar years.
+     */
     private static long daysOf(long years) {
         return (years * 1461 + 3) / 4;
     }
@@ -44,10 +53,11 @@ public record RetentionRule(Duration keep, Duration eraseAfter) {
     }
 
     /**
-     * Parses a period such as {@code 10y}, {@code 90d}, {@code 12h} or {@code 30s}; {@code off} is zero. A year has
-     * 365.25 days, and the sum is rounded up to whole days. There is no {@code m}, which could mean minutes or months.
+     * Parses a period such as {@code 10y}, {@code 90d}, {@code 12h} or {@code 30s}; {@code off} gives zero. A year has
+     * 365.25 days, and the total is rounded up to whole days. The suffix {@code m} is not accepted, because it could
+     * mean minutes or months.
      *
-     * @throws IllegalArgumentException if the text is no period
+     * @throws IllegalArgumentException if the string is not a period, or the period exceeds 1,000 years
      */
     public static Duration period(String text) {
         if (text.equals(OFF)) {
@@ -68,7 +78,9 @@ public record RetentionRule(Duration keep, Duration eraseAfter) {
         return Duration.ofSeconds(seconds(period));
     }
 
-    /** A period as {@link #period} reads it, in the largest unit that is exact. */
+    /**
+     * Formats a period in the syntax that {@link #period} parses, using the largest unit that represents it exactly.
+     */
     public static String text(Duration period) {
         long seconds = period.toSeconds();
         if (seconds % DAY != 0) {

@@ -12,18 +12,19 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One entry of a key. Compared by identity. The arrays are not copied.
+ * One version of a record: a put or delete of a key, with its sequence and its value. {@code equals} compares revisions
+ * by identity. The arrays are not copied.
  *
- * <p>Threading: any thread, as long as nobody changes the arrays.
+ * <p>Threading: thread-safe, provided that nobody modifies the arrays.
  */
 public final class Revision {
-    /** The state of the value. */
+    /** Whether a revision has a value, is a delete, or was erased. */
     public enum State {
-        /** The value is there. */
+        /** The revision is a put, and its value is available. */
         PRESENT,
-        /** The entry is a delete. */
+        /** The revision is a delete, and has no value. */
         DELETED,
-        /** The value was erased. {@link Revision#erasureSequence} names the entry that erased it. */
+        /** The revision is a put whose value was erased. {@link Revision#erasureSequence} identifies the erasure. */
         ERASED
     }
 
@@ -35,15 +36,19 @@ public final class Revision {
     private final long expiresAt;
     private final long erasureSequence;
 
-    /** Null unless it was read from a ledger of this process. */
+    /**
+     * The source of this revision's author and timestamp. Null unless the revision was read from a ledger in this
+     * process.
+     */
     private @Nullable BlockInfoCache blocks;
 
     /**
-     * Creates a revision from another source, such as a server. The arrays are not copied.
+     * Creates a revision from data obtained elsewhere, such as from a server. It has no {@link #author} or
+     * {@link #timestamp}. The arrays are not copied.
      *
-     * @param value null unless the state is {@link State#PRESENT}
-     * @param expiresAt when the entry expires, in microseconds since the Unix epoch; 0 if never
-     * @param erasureSequence -1 if the value was not erased
+     * @param value the value; null unless the state is {@link State#PRESENT}
+     * @param expiresAt the expiry time, in microseconds since the Unix epoch; 0 if the entry never expires
+     * @param erasureSequence the sequence of the entry that erased the value; -1 if it was not erased
      */
     public Revision(
             TableName table,
@@ -63,7 +68,8 @@ public final class Revision {
     }
 
     /**
-     * Names the ledger that it was read from, before it is handed out.
+     * Attaches the block cache of the ledger that this revision was read from, for {@link #author} and
+     * {@link #timestamp}. Call this before sharing the revision.
      *
      * @hidden
      */
@@ -73,70 +79,77 @@ public final class Revision {
         return this;
     }
 
-    /** The table. */
+    /** Returns the table that the key belongs to. */
     public TableName table() {
         return table;
     }
 
-    /** The key. */
+    /** Returns the key. The array is not copied. */
     public byte[] key() {
         return key;
     }
 
-    /** Sequence of the entry. */
+    /** Returns the entry's sequence in the ledger, or -1 for a transaction's own uncommitted write. */
     public long sequence() {
         return sequence;
     }
 
-    /** The state of the value. */
+    /** Returns whether this revision has a value, is a delete, or was erased. */
     public State state() {
         return state;
     }
 
-    /** The value, or null unless {@link #state} is {@link State#PRESENT}. */
+    /** Returns the value, or null unless {@link #state} is {@link State#PRESENT}. The array is not copied. */
     public byte @Nullable [] value() {
         return value;
     }
 
-    /** When the entry expires, in microseconds since the Unix epoch; 0 if never. */
+    /** Returns the expiry time in microseconds since the Unix epoch, or 0 if the entry never expires. */
     public long expiresAt() {
         return expiresAt;
     }
 
-    /** Sequence of the entry in {@code _erasures} that erased the value, or -1 if it was not erased. */
+    /** Returns the sequence of the entry in {@code _erasures} that erased the value, or -1 if it was not erased. */
     public long erasureSequence() {
         return erasureSequence;
     }
 
     /**
-     * Who wrote it; empty if none was recorded. {@link io.blockdb.base.Author#parse} finds the end user in it. The
-     * index has no authors, so this reads the entry's block, and the database must be open.
+     * Returns the entry's author, or an empty string if none was recorded. {@link io.blockdb.base.Author#parse}
+     * extracts the end user. The index does not store authors, so this may read the entry's block, and the database
+     * must still be open.
      *
-     * @throws IllegalStateException if the entry is not committed yet
+     * @throws IllegalStateException if the entry is not committed yet, or was not read from a database in this process
      */
     public String author() throws IOException {
         return blocks().author(sequence);
     }
 
-    /** The time of its block, in microseconds since the Unix epoch. It is read as {@link #author} is. */
+    /**
+     * Returns the timestamp of the entry's block, in microseconds since the Unix epoch. This may read the block, so the
+     * database must still be open.
+     *
+     * @throws IllegalStateException if the entry is not committed yet, or was not read from a database in this process
+     */
     public long timestamp() throws IOException {
         return blocks().of(sequence).timestamp();
     }
 
-    /** The {@link #timestamp} as an instant. */
+    /** Returns the {@link #timestamp} as an {@link Instant}. */
     public Instant time() throws IOException {
         return TimeText.instant(timestamp());
     }
 
-    /** When it expires; empty if it never does. */
+    /** Returns the expiry time, or empty if the entry never expires. */
     public Optional<Instant> expiry() {
         return TimeText.expiry(expiresAt);
     }
 
     /**
-     * The value as {@link JsonObjects#parse(byte[])} reads it, with every digit.
+     * Parses the value as a JSON object with {@link JsonObjects#parse(byte[])}, which preserves numeric precision.
      *
-     * @throws IllegalStateException if it is a delete, or was erased
+     * @throws IllegalStateException if this revision is a delete, or its value was erased
+     * @throws IllegalArgumentException if the value is not a JSON object
      */
     public Map<String, @Nullable Object> json() {
         if (value == null) {
@@ -155,7 +168,7 @@ public final class Revision {
 
     @Override
     public String toString() {
-        // A system table may hold credentials.
+        // Omit the values of system tables, which may contain credentials.
         String shown = value == null || table.isSystem() ? "" : " " + KeyText.of(value);
         return table + "/" + KeyText.of(key) + "#" + sequence + " " + state + shown;
     }

@@ -2,18 +2,18 @@ package io.blockdb.db;
 
 import java.util.Locale;
 
-/** Which revisions of a key {@link BlockDb#eraseRevisions} erases. */
+/** Selects which revisions of a key {@link BlockDb#eraseRevisions} erases. */
 public enum RevisionScope {
-    /** All of them. */
+    /** All revisions of the key. */
     ALL,
 
-    /** All but the newest. If the newest is a delete, no value stays. */
+    /** All revisions except the newest. If the newest is a delete, no value remains. */
     OLDER;
 
     /**
-     * The scope with a name, as {@link #toString} returns it.
+     * Parses {@code all} or {@code older}.
      *
-     * @throws IllegalArgumentException if there is none
+     * @throws IllegalArgumentException if the string is anything else
      */
     public static RevisionScope parse(String text) {
         for (RevisionScope scope : values()) {
@@ -24,7 +24,7 @@ public enum RevisionScope {
         throw new IllegalArgumentException("revisions must be all or older, is '" + text + "'");
     }
 
-    /** {@code all} or {@code older}. */
+    /** Returns {@code all} or {@code older}. */
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT);

@@ -5,15 +5,17 @@ import io.blockdb.proof.VerifierKey;
 import java.util.List;
 
 /**
- * A checkpoint from another source, which the ledger must still match.
+ * A checkpoint from an external source, against which verification checks the ledger. See
+ * {@link VerifyScope#withClaims}.
  *
- * @param source where the checkpoint comes from, for reports; usually a file such as {@code keys/ANCHOR}
- * @param checkpoint the checkpoint
- * @param keys at least one of these keys must have signed the checkpoint. If empty, the ledger's own keys are tried; if
- *     none of them signed it, the report says so and the checkpoint is accepted
+ * @param source a label for reports that says where the checkpoint came from, usually a file name such as
+ *     {@code keys/ANCHOR}
+ * @param checkpoint the checkpoint that the ledger must match
+ * @param keys the public keys, at least one of which must have signed the checkpoint. If the list is empty, the
+ *     ledger's own keys are tried. If none of those signed it, the report says so, but the checkpoint is still used
  */
 public record RootClaim(String source, Checkpoint checkpoint, List<VerifierKey> keys) {
-    /** Copies the keys. */
+    /** Creates a claim with an unmodifiable copy of {@code keys}. */
     public RootClaim {
         keys = List.copyOf(keys);
     }

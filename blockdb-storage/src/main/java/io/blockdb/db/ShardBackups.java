@@ -22,9 +22,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The work of one replica for backups of all shards. It supplies its own blocks, and it can write such a backup.
+ * One replica's role in backups of a sharded cluster. The replica supplies and signs its own blocks, and can also write
+ * a snapshot backup of all shards.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  *
  * @hidden
  */
@@ -34,22 +35,22 @@ public final class ShardBackups implements BackupSource, BackupShard {
 
     private final Path root;
     private final Options options;
-    private final OpenLedger open;
+    private final OpenLedger openLedger;
     private final SigningService signing;
 
-    ShardBackups(Path root, Options options, OpenLedger open, SigningService signing) {
+    ShardBackups(Path root, Options options, OpenLedger openLedger, SigningService signing) {
         this.root = root;
         this.options = options;
-        this.open = open;
+        this.openLedger = openLedger;
         this.signing = signing;
     }
 
     /**
-     * Makes or updates a backup of all shards at one closed cut. After a failure the directory is still the earlier
-     * backup.
+     * Creates or updates a snapshot backup of all shards, at one consistent cross-shard snapshot (cut). After a
+     * failure, the directory still contains the earlier backup.
      *
-     * @param sources by shard
-     * @throws BackupRefusedException if the directory holds anything but a backup of these ledgers
+     * @param sources the source of each shard, in shard order
+     * @throws BackupRefusedException if the directory contains anything other than a backup of these ledgers
      */
     public BackupReport write(Path directory, List<BackupSource> sources, Cuts cuts) throws IOException {
         Path target = Backup.outside(root, directory);
@@ -65,7 +66,10 @@ public final class ShardBackups implements BackupSource, BackupShard {
         return report;
     }
 
-    /** The other shards compare their blocks with the time of this line. Their clocks may be ahead of this one. */
+    /**
+     * Adds the backup to this directory's list of known backups, dated with the newest block timestamp of any shard.
+     * The other shards compare their block timestamps with that date, and their clocks may be ahead of the local one.
+     */
     private void recordCut(Path target) throws IOException {
         FileSystem files = options.environment().fileSystem();
         List<BackupFormat.Shard> cut = BackupFormat.readCut(files, target);
@@ -80,7 +84,10 @@ public final class ShardBackups implements BackupSource, BackupShard {
                         target, newest, cut.get(0).ledger().head().blocks() - 1));
     }
 
-    /** As {@link CopyListFile#update}. With shards, call it for shard 0. */
+    /**
+     * Merges another member's list of snapshot backups into this member's, and returns all known backups; see
+     * {@link CopyListFile#update}. With shards, call this on shard 0.
+     */
     public CopyList updateCopies(String member, CopyList news) throws IOException {
         return new CopyListFile(options.environment().fileSystem(), root).update(member, news);
     }
@@ -116,8 +123,8 @@ public final class ShardBackups implements BackupSource, BackupShard {
 
     @Override
     public List<byte[]> syncedFrames(long from, long end) throws IOException {
-        if (open.ledger().syncedBlocks() < end) {
-            open.sync();
+        if (openLedger.ledger().syncedBlocks() < end) {
+            openLedger.sync();
         }
         return frames(from, end);
     }
@@ -125,7 +132,7 @@ public final class ShardBackups implements BackupSource, BackupShard {
     @Override
     public List<byte[]> frames(long from, long end) throws IOException {
         List<byte[]> frames = new ArrayList<>();
-        try (LedgerCursor cursor = open.blocksFrom(from)) {
+        try (LedgerCursor cursor = openLedger.blocksFrom(from)) {
             for (long height = from, bytes = 0; height < end && bytes < PAGE_BYTES; height++) {
                 LedgerBlock block = cursor.next();
                 if (block == null) {

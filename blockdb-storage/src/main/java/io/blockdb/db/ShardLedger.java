@@ -45,19 +45,23 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What two-phase commit needs of one ledger. The cluster's coordinator calls it; this class knows no other ledger.
- * Only an erasure waits for a lock.
+ * The operations that two-phase commit and cross-shard reads need from a single shard's ledger. The cluster's
+ * coordinator calls them, and this class accesses no other ledger. Only an erasure waits for a prepared part's locks;
+ * other conflicting writes fail with {@link LockedException}.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  *
  * @hidden
  */
 @Internal
 public final class ShardLedger {
-    /** The highest level of the rules that this release can apply. */
+    /** The highest feature version that this release supports. */
     public static final int HIGHEST_LEVEL = FeatureVersionTable.LEVEL;
 
-    /** With their pauses, these take longer than a part stays open whose coordinator has failed. */
+    /**
+     * How often an erasure is attempted while a prepared part locks its key. With the pauses, the attempts outlast the
+     * time for which a part stays in doubt after its coordinator fails.
+     */
     private static final int ERASE_ATTEMPTS = 500;
 
     private static final long ERASE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -67,19 +71,25 @@ public final class ShardLedger {
     private final WritePath writePath;
     private final LastBlockCache blocks;
 
-    /** Retention asks about each entry of a batch in turn, and must not search the end of the batch each time. */
+    /**
+     * Caches the last result of {@link #batchEnd}. Age-based erasure looks up each entry of a batch in turn, and would
+     * otherwise scan to the end of the batch every time.
+     */
     private volatile BatchEnd lastBatchEnd = new BatchEnd(0, -1, null);
 
-    /** The entries of a batch from one on, and the transaction whose outcome the batch has. */
+    /**
+     * The sequences from one entry to the last entry of its batch, both inclusive, and the id of the transaction whose
+     * outcome that batch records, or null.
+     */
     private record BatchEnd(long from, long last, @Nullable String transaction) {}
 
     /**
-     * A block that must not be read without an entry of another ledger.
+     * States that a block may be part of a cross-shard snapshot only if a given entry of another ledger is too.
      *
-     * @param height the height of the block
-     * @param firstSequence the sequence of its first entry
+     * @param height the height of the dependent block
+     * @param firstSequence the sequence of that block's first entry
      * @param ledger the other ledger
-     * @param sequence the entry there: a prepared part, or a decision
+     * @param sequence the sequence of the required entry in the other ledger: a prepared part or a commit record
      */
     public record Dependency(long height, long firstSequence, LedgerId ledger, long sequence) {}
 
@@ -90,83 +100,106 @@ public final class ShardLedger {
         this.blocks = LastBlockCache.ofErased(state.ledger());
     }
 
-    /** The shards that this ledger is one of, or null if it is no shard. */
+    /** Returns the layout of the sharded cluster that this ledger belongs to, or null if the ledger is not a shard. */
     public @Nullable ShardLayout layout() throws IOException {
         byte[] value =
                 state.level() < ShardsTable.LEVEL ? null : views.now().get(SystemTables.SHARDS, ShardsTable.key());
         return value == null ? null : ShardsTable.parse(value);
     }
 
-    /** Makes this ledger a shard. It must have no entries of clients. Repeating it writes nothing. */
+    /**
+     * Makes this ledger a shard of the given layout. The ledger must have no user entries. Repeating the call writes
+     * nothing.
+     */
     public void declare(ShardLayout layout) throws IOException {
         Commit unused = writePath.define(List.of(new Operation.DeclareShards(layout)), "");
     }
 
-    /** What every shard must commit before some definitions, or null if the level of a new shard is enough. */
+    /**
+     * Returns the feature version upgrade that every shard must commit before the given schema changes (definitions),
+     * or null if a new shard's version is sufficient.
+     */
     public static Operation.@Nullable RaiseLevel raiseFor(List<Operation> definitions) {
         int level = FeatureVersionTable.neededBy(definitions);
         return level > ShardsTable.LEVEL ? new Operation.RaiseLevel(level, FeatureVersionTable.WRITER) : null;
     }
 
-    /** The level of the rules that this ledger has reached. */
+    /** Returns this ledger's current feature version (level). */
     public int level() {
         return state.level();
     }
 
     /**
-     * Says once that an earlier release can no longer open this ledger, because of a new level or of packing since the
-     * open.
+     * Returns a warning if an earlier release can no longer open this ledger, because its feature version was raised or
+     * a segment was compressed since it was opened. The warning is returned only once.
      */
     public Optional<String> takeDowngradeWarning() {
         return state.downgradeWarning().take();
     }
 
-    /** The breaks of this ledger, written or waiting. */
+    /** Returns this ledger's recording gaps (breaks), both those in the ledger and those that wait to be written. */
     public Breaks breaks() {
         return writePath.breaks();
     }
 
-    /** Tells a ledger without a cluster whether its server authenticates writers. A change is a break. */
+    /**
+     * Reports whether a standalone server authenticates its writers. From then on, a change of that setting is recorded
+     * as a recording gap.
+     */
     public void reportAuthentication(boolean isOn) {
         breaks().watch(() -> breaks().accessOf(isOn));
     }
 
     /**
-     * Stores a break durably, and writes its entry. It only waits for a later write while a member lacks the level, if
-     * the disk is full or does not answer, or if a write could fork the ledger of a cluster. Repeating it adds nothing.
+     * Stores a recording gap durably, and appends its entry to the ledger. This is idempotent. The entry is deferred to
+     * a later write if a member lacks the required feature version, if the disk is full or unresponsive, or if a write
+     * could fork a cluster's ledger.
      */
     public void record(Break added) throws IOException {
         writePath.record(added);
     }
 
-    /** The definitions without those that ask for nothing. */
+    /**
+     * Returns the schema changes (definitions) without any that disables state proofs for a table that never had them.
+     * Such a no-op must not raise the feature version.
+     */
     public List<Operation> needed(List<Operation> definitions) throws IOException {
         return writePath.needed(definitions);
     }
 
-    /** As {@code Store.define}, for this ledger alone. */
+    /**
+     * Applies schema changes (definitions), such as creating a table, an index or a legal hold, atomically to this
+     * ledger only. Changes that are already in effect are not written again.
+     */
     public Commit define(List<Operation> definitions, String author) throws IOException {
         return definitions.get(0) instanceof Operation.CreateTable
                 ? createTable(definitions, author).commit()
                 : writePath.define(definitions, author);
     }
 
-    /** As {@code Store.createTable}, for this ledger alone. A replica must be current. */
+    /**
+     * Creates a table in this ledger only, or reconciles an existing table with the definitions as
+     * {@code Store.createTable} describes. In a cluster, this replica must be up to date.
+     */
     public TableCreation createTable(List<Operation> definitions, String author) throws IOException {
         return createTable(definitions, planned -> writePath.define(planned, author));
     }
 
-    /** As {@code Store.createTable}, for the database whose first ledger this is. A replica must be current. */
+    /**
+     * Creates a table in the database whose first ledger this is, or reconciles an existing table as
+     * {@code Store.createTable} describes. The changes are planned from this ledger, and committed through
+     * {@code committer}. In a cluster, this replica must be up to date.
+     */
     public TableCreation createTable(List<Operation> definitions, DefinitionCommitter committer) throws IOException {
-        List<Operation> asked = needed(definitions);
-        TableCreationPlan plan = new TableCreationPlan(asked, views.now());
+        List<Operation> requested = needed(definitions);
+        TableCreationPlan plan = new TableCreationPlan(requested, views.now());
         for (; ; ) {
             List<Operation> proposed = plan.operations();
             try {
                 return plan.answer(committer.commit(proposed));
             } catch (RefusedException e) {
-                // Somebody else may have created or altered the table meanwhile.
-                plan = new TableCreationPlan(asked, views.now());
+                // The table may have been created or altered concurrently. Plan again, and retry if the plan differs.
+                plan = new TableCreationPlan(requested, views.now());
                 if (plan.operations().equals(proposed)) {
                     throw e;
                 }
@@ -174,21 +207,22 @@ public final class ShardLedger {
         }
     }
 
-    /** The properties of a table, whether it was created or not. */
+    /** Returns a table's properties, or the default properties if it was never created. */
     public TableInfo table(TableName name) {
         return state.catalog().of(name);
     }
 
-    /** What a table requires of its values; empty for nothing. */
+    /** Returns the constraint (rule) on a table's values, or an empty string if it has none. */
     public String rule(TableName table) throws IOException {
         return RulesTable.condition(
                 state.level() < RulesTable.LEVEL ? null : views.now().get(SystemTables.RULES, RulesTable.key(table)));
     }
 
     /**
-     * As {@link BlockDb#write}, for any operations.
+     * Commits a batch of arbitrary operations, including the phases of two-phase commit, and waits for the result. It
+     * throws the exceptions of {@link BlockDb#write}, but does not wait for transaction locks.
      *
-     * @throws LockedException if an open part is in the way
+     * @throws LockedException if the batch conflicts with a prepared part
      */
     public Commit write(
             String author, List<Operation> operations, List<Condition> conditions, byte @Nullable [] requestId)
@@ -196,7 +230,10 @@ public final class ShardLedger {
         return writePath.write(operations, author, requestId, ReadRanges.joined(conditions));
     }
 
-    /** As {@link BlockDb#writeAsync}. The future fails with a {@link LockedException} if an open part is in the way. */
+    /**
+     * Commits a batch asynchronously, without waiting for transaction locks. The future completes in {@code answers},
+     * and fails with a {@link LockedException} if the batch conflicts with a prepared part.
+     */
     public CompletableFuture<Commit> writeAsync(WriteBatch batch, Executor answers) {
         try {
             return writePath.writeAsync(batch, answers);
@@ -206,26 +243,27 @@ public final class ShardLedger {
     }
 
     /**
-     * Completes when the throttle lets a write of this size pass. The throttle delays no step of two-phase commit, so a
-     * transaction waits here before its first step. What depends on the future must not block.
+     * Returns a future that completes when the write throttle admits a write of the given size. The phases of two-phase
+     * commit are never throttled, so a transaction waits here before its first phase. Dependent actions must not block.
      */
     public CompletableFuture<Void> admit(long bytes) throws IOException {
         return writePath.admit(bytes);
     }
 
     /**
-     * Ends a part in the block of the next write, or alone if none comes in time. The future completes in the
-     * committing thread, so what depends on it must not block.
+     * Resolves a prepared part by piggybacking on the next write's block, or in a block of its own if no write arrives
+     * within {@code patience}. The future completes in the committing thread, so dependent actions must not block.
      */
     public CompletableFuture<Commit> endWithNext(Operation.EndPart step, Duration patience) throws IOException {
         return propose("", List.of(step), List.of(), null, patience);
     }
 
     /**
-     * As {@link #write}, but does not wait for the answer, and does not try again if a table has changed. The future
-     * completes in the committing thread, so what depends on it must not block.
+     * Submits a batch of arbitrary operations without waiting for the result. Unlike {@link #write}, this does not
+     * retry if a table's definition has changed. The future completes in the committing thread, so dependent actions
+     * must not block.
      *
-     * @param patience how long the batch may wait to share the block of the next write
+     * @param patience how long the batch may linger in order to share the next write's block; zero to submit it at once
      */
     public CompletableFuture<Commit> propose(
             String author,
@@ -253,28 +291,33 @@ public final class ShardLedger {
         }
     }
 
-    /** The parts that are open in a snapshot, in the order of the ledger. */
+    /** Returns the prepared parts that are unresolved (open) in a snapshot, in ledger order. */
     public List<OpenPart> open(Snapshot snapshot) throws IOException {
         return state.openParts().at(snapshot.sequence());
     }
 
-    /** The part that the entry with a sequence has opened, also if it has ended. */
+    /** Returns the part that was prepared by the entry with the given sequence, even if it has since been resolved. */
     public OpenPart prepared(long sequence) throws IOException {
         return state.openParts().prepared(sequence);
     }
 
-    /** The entry of a transaction in {@code _tx}, or null. */
+    /** Returns the entry in {@code _tx} that records a transaction's outcome, or null if there is none. */
     public @Nullable Revision outcome(String transaction) throws IOException {
         return views.now().find(SystemTables.TRANSACTIONS, TransactionsTable.key(transaction));
     }
 
-    /** Sequence of the entry of a request id that has not expired, or -1. */
+    /**
+     * Returns the sequence of the entry that stores an author's request id, or -1 if there is none or it has expired.
+     */
     public long request(String author, byte[] requestId) throws IOException {
         Revision request = views.now().find(SystemTables.REQUESTS, SystemTables.requestKey(author, requestId));
         return request == null ? -1 : request.sequence();
     }
 
-    /** The id of the transaction whose outcome is in one batch with an entry, or null. */
+    /**
+     * Returns the id of the transaction whose outcome is recorded in the same batch as the given entry, or null if that
+     * batch records none.
+     */
     public @Nullable String transactionOf(long sequence) throws IOException {
         BatchEnd known = lastBatchEnd;
         if (sequence < known.from || sequence > known.last) {
@@ -298,9 +341,10 @@ public final class ShardLedger {
     }
 
     /**
-     * Whether the entries from a sequence on are these puts and deletes. An erased value counts as equal.
+     * Returns whether the consecutive entries starting at sequence {@code first} match the given puts and deletes. An
+     * erased value matches any value.
      *
-     * @param first the first of as many entries of one batch as there are operations
+     * @param first the sequence of the first entry. Its batch must have an entry for each operation from there on
      */
     public boolean holds(long first, List<Operation> operations) throws IOException {
         LedgerBlock block = blocks.of(first);
@@ -325,16 +369,16 @@ public final class ShardLedger {
     }
 
     /**
-     * Erases values of one key, and the intention of each that a part has written. Waits for open parts that read or
-     * write its key. Leaves out the values that are erased already.
+     * Erases values of one key, together with their prepared copies (intentions) in {@code _parts}. Values that are
+     * already erased are skipped. This retries while a prepared part reads or writes the key.
      *
-     * @throws LockedException if such a part does not end in time
+     * @throws LockedException if such a part is not resolved in time
      */
     Commit erase(List<Long> sequences, String reason, String author) throws IOException {
         List<Operation> all = erasures(sequences, reason);
         for (int attempt = 1; ; attempt++) {
             try {
-                return eraseRest(all, author);
+                return eraseRemaining(all, author);
             } catch (LockedException e) {
                 if (attempt == ERASE_ATTEMPTS || Thread.currentThread().isInterrupted()) {
                     throw e;
@@ -344,8 +388,11 @@ public final class ShardLedger {
         }
     }
 
-    /** The ledger refuses a batch that it has only in part, or within a larger one. */
-    private Commit eraseRest(List<Operation> erasures, String author) throws IOException {
+    /**
+     * Commits those of the erasures that are not in the ledger yet. The ledger rejects a batch that it already contains
+     * in part, or as part of a larger batch, so this retries without the existing erasures.
+     */
+    private Commit eraseRemaining(List<Operation> erasures, String author) throws IOException {
         try {
             return writePath.system(erasures, author);
         } catch (RefusedException e) {
@@ -357,17 +404,21 @@ public final class ShardLedger {
                     .mapToObj(erasures::get)
                     .toList();
             if (!rest.isEmpty()) {
-                return eraseRest(rest, author);
+                return eraseRemaining(rest, author);
             }
         }
         Commit first = writePath.system(erasures.subList(0, 1), author);
-        // The erasure of an intention directly follows that of its value.
+        // If the value has a prepared copy, the erasure of that copy directly follows the value's, so count both
+        // entries.
         long sequence = ((Operation.Erase) erasures.get(0)).sequence();
         int entries = firstCopyOf(sequence) == sequence ? 1 : 2;
         return new Commit(first.sequence(), entries, first.height(), first.blockHash(), first.timestamp(), true);
     }
 
-    /** As {@link #erase} for a step of the background erasure, which does not wait for open parts. */
+    /**
+     * Commits one batch of age-based erasures, including the values' prepared copies, together with the sweep's
+     * progress. Unlike {@link #erase}, this does not wait for prepared parts.
+     */
     Commit sweep(List<Long> sequences, String reason, Operation.Sweep progress) throws IOException {
         List<Operation> all = erasures(sequences, reason);
         all.add(progress);
@@ -386,7 +437,11 @@ public final class ShardLedger {
         return all;
     }
 
-    /** The first entry that has the value of an entry: its intention if a part has written it, and otherwise itself. */
+    /**
+     * Returns the sequence of the earliest entry that stores the given entry's value. That is the prepared copy
+     * (intention) in {@code _parts} if the entry was written by resolving a prepared part, and otherwise the entry
+     * itself.
+     */
     long firstCopyOf(long sequence) throws IOException {
         String transaction = state.level() < ShardsTable.LEVEL ? null : transactionOf(sequence);
         Revision outcome = transaction == null ? null : outcome(transaction);
@@ -395,15 +450,15 @@ public final class ShardLedger {
     }
 
     /**
-     * What the blocks from a sequence to the end of a snapshot need of other ledgers: for each block and ledger the
-     * newest entry.
+     * Returns the dependencies on other ledgers of the blocks from the one that contains sequence {@code from} to the
+     * end of a snapshot. For each block and other ledger, only the newest required entry is listed.
      */
     public List<Dependency> dependencies(long from, Snapshot to) throws IOException {
         List<Dependency> found = new ArrayList<>();
         for (long next = from; next < to.sequence(); ) {
             LedgerBlock block = blocks.of(next);
             BlockHeader header = block.header();
-            needsOf(block)
+            dependenciesOf(block)
                     .forEach((ledger, sequence) ->
                             found.add(new Dependency(header.height(), header.firstSequence(), ledger, sequence)));
             next = header.firstSequence() + header.entryCount();
@@ -412,10 +467,10 @@ public final class ShardLedger {
     }
 
     /**
-     * The ids of the transactions that are committed here and need an entry that another shard does not have. That
-     * happens if a shard has lost its newest blocks.
+     * Returns the ids of the transactions that are committed in this ledger, but depend on an entry that another shard
+     * lacks. That happens if a shard has lost its newest blocks.
      *
-     * @param entries how many entries each shard has
+     * @param entries the number of entries in each shard, in shard order
      */
     public List<String> brokenTransactions(List<Long> entries) throws IOException {
         ShardLayout layout = Objects.requireNonNull(layout(), "this ledger is no shard");
@@ -423,7 +478,7 @@ public final class ShardLedger {
         try (KeyCursor outcomes = views.now().cursor(SystemTables.TRANSACTIONS, KeyRange.all())) {
             while (outcomes.next()) {
                 Map<LedgerId, Long> needs = new HashMap<>();
-                addNeeds(outcomes.value(), needs);
+                addDependencies(outcomes.value(), needs);
                 if (needs.entrySet().stream()
                         .anyMatch(need -> need.getValue() >= entries.get(layout.shardOf(need.getKey())))) {
                     broken.add(new String(outcomes.key(), UTF_8));
@@ -433,28 +488,33 @@ public final class ShardLedger {
         return broken;
     }
 
-    private Map<LedgerId, Long> needsOf(LedgerBlock block) throws IOException {
+    private Map<LedgerId, Long> dependenciesOf(LedgerBlock block) throws IOException {
         Map<LedgerId, Long> needs = new HashMap<>();
         for (int i = 0; i < block.entryCount(); i++) {
             if (block.leaf(i).isOf(SystemTables.TRANSACTIONS)) {
-                addNeeds(blocks.value(block, i).value(), needs);
+                addDependencies(blocks.value(block, i).value(), needs);
             }
         }
         return needs;
     }
 
-    /** @param outcome a value of {@code _tx} */
-    private static void addNeeds(byte[] outcome, Map<LedgerId, Long> needs) {
+    /**
+     * Adds the entries of other ledgers that a transaction's outcome depends on to {@code dependencies}, which keeps
+     * the highest sequence for each ledger.
+     *
+     * @param outcome a value from {@code _tx}
+     */
+    private static void addDependencies(byte[] outcome, Map<LedgerId, Long> dependencies) {
         DoneRecord done = DoneRecord.parse(outcome);
         CommitRecord decision = CommitRecord.parse(outcome);
         if (done != null) {
-            needs.merge(done.home(), done.decision(), Math::max);
+            dependencies.merge(done.home(), done.decision(), Math::max);
         } else if (decision != null) {
-            decision.parts().forEach(part -> needs.merge(part.ledger(), part.prepared(), Math::max));
+            decision.parts().forEach(part -> dependencies.merge(part.ledger(), part.prepared(), Math::max));
         }
     }
 
-    /** The {@link #breaks}, as those of a database that has only this ledger. */
+    /** Returns this ledger's recording gaps (breaks), as the list for a database that has no other ledger. */
     public BreakList breakList() throws IOException {
         return new BreakList(List.of(breaks().all()));
     }

@@ -10,15 +10,15 @@ import java.util.Map;
 /**
  * The result of verifying one replica of a shard.
  *
- * @param shard the shard
- * @param ledgerId its ledger in hex; empty if damage hides it
- * @param nodeId the member whose replica was read; empty for a directory
- * @param report the result. Its files are relative to the directory of the shard
+ * @param shard the shard's number
+ * @param ledgerId the id of the shard's ledger in hex; empty if corruption makes it unreadable
+ * @param nodeId the member whose replica was verified; empty if a directory was verified offline
+ * @param report the result, with file paths relative to the shard's directory
  * @hidden
  */
 @Internal
 public record ShardReport(int shard, String ledgerId, String nodeId, VerifyReport report) {
-    /** The result for a ledger, with the name of the replica before each reason and each note. */
+    /** Creates a shard's report, and prefixes each failure reason and each note with the replica's name. */
     public static ShardReport of(int shard, String ledgerId, String nodeId, VerifyReport found) {
         String name = name(shard, nodeId);
         return new ShardReport(
@@ -36,12 +36,12 @@ public record ShardReport(int shard, String ledgerId, String nodeId, VerifyRepor
                         found.notes().stream().map(note -> name + ": " + note).toList()));
     }
 
-    /** What messages call a replica, such as {@code shard 2 on node1}. */
+    /** Returns the name of a replica for messages, such as {@code shard 2 on node1}. */
     public static String name(int shard, String nodeId) {
         return "shard " + shard + (nodeId.isEmpty() ? "" : " on " + nodeId);
     }
 
-    /** The same failures with a name before each reason. */
+    /** Returns copies of the failures, with each reason prefixed by the given name. */
     public static List<Failure> named(String name, List<Failure> failures) {
         return failures.stream()
                 .map(each -> new Failure(
@@ -57,26 +57,29 @@ public record ShardReport(int shard, String ledgerId, String nodeId, VerifyRepor
                 .toList();
     }
 
-    /** The shard that is compared with a checkpoint. Shard 0 gets that of a foreign ledger, and reports it. */
+    /**
+     * Returns the shard whose ledger a checkpoint refers to. A checkpoint of a foreign ledger is assigned to shard 0,
+     * whose verification then reports it.
+     */
     public static int shardOf(RootClaim claim, ShardLayout layout) {
         return Math.max(0, layout.shardOf(claim.checkpoint().origin().ledgerId()));
     }
 
-    /** The same scope with only the checkpoints of one shard. */
+    /** Returns a copy of the scope that contains only the given shard's checkpoints. */
     public static VerifyScope scopeOf(int shard, VerifyScope scope, ShardLayout layout) {
         return scope.withClaims(scope.claims().stream()
                 .filter(claim -> shardOf(claim, layout) == shard)
                 .toList());
     }
 
-    /** The shard of each failure. */
+    /** Returns a map from each failure to the number of the shard in which it was found. */
     public static Map<Failure, Integer> shardsOfFailures(List<ShardReport> shards) {
         Map<Failure, Integer> found = new HashMap<>();
         shards.forEach(each -> each.report.failures().forEach(failure -> found.put(failure, each.shard)));
         return found;
     }
 
-    /** The results of several shards as one. */
+    /** Combines the reports of several shards into one. */
     public static VerifyReport total(List<ShardReport> shards) {
         List<VerifyReport> all = shards.stream().map(ShardReport::report).toList();
         return new VerifyReport(

@@ -38,47 +38,57 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The database as it is now, or as it was at some height. Later writes do not show. A snapshot holds no resources and
- * need not be closed, because the ledger keeps all entries. Only erased values disappear from snapshots too.
+ * A consistent, read-only view of the database at one point in its history. It does not see later writes. The only
+ * exception is erasure: an erased value disappears from existing snapshots too.
  *
- * <p>Threading: any thread.
+ * <p>A snapshot holds no resources and need not be closed, because the ledger keeps all entries. Do not use it after
+ * its database is closed.
+ *
+ * <p>Threading: thread-safe.
  */
 public final class Snapshot {
     private static final Logger LOG = LoggerFactory.getLogger(Snapshot.class);
 
     private final ReadView view;
-    private final ReadViewFactory.Moment moment;
+    private final ReadViewFactory.Moment pointInTime;
     private final FieldIndexes indexes;
 
-    Snapshot(ReadViewFactory.Moment moment, FieldIndexes indexes) {
+    Snapshot(ReadViewFactory.Moment pointInTime, FieldIndexes indexes) {
 
         this.indexes = indexes;
-        this.view = moment.view();
-        this.moment = moment;
+        this.view = pointInTime.view();
+        this.pointInTime = pointInTime;
     }
 
-    /** Height of the newest visible block, or -1 if there is none. */
+    /** Returns the height of the newest block that is visible in this snapshot, or -1 if there is none. */
     public long height() {
-        return moment.height();
+        return pointInTime.height();
     }
 
-    /** Number of visible entries. They are the ones with a lower sequence. */
+    /** Returns the number of entries in this snapshot. Exactly the entries with a lower sequence are visible. */
     public long sequence() {
         return view.entries();
     }
 
-    /** Sequence of the newest entry of a key, even if it is a delete or has expired; -1 if there is none. */
+    /**
+     * Returns the sequence of a key's newest entry, even if that is a delete or has expired. Returns -1 if the key has
+     * no entry.
+     */
     public long newestSequence(TableName table, byte[] key) throws IOException {
         return view.newestSequence(table, key);
     }
 
-    /** When the snapshot was taken, in microseconds since the Unix epoch. It hides what had expired at that time. */
+    /**
+     * Returns the time against which this snapshot evaluates expiry, in microseconds since the Unix epoch. This is when
+     * the snapshot was created, even if it shows an earlier state, unless {@link #withExpired} or
+     * {@link #withSinceExpired} has changed it.
+     */
     public long timeMicros() {
         return view.timeMicros();
     }
 
     /**
-     * The value of a key, or null if the key is absent.
+     * Returns the value of a key, or null if the key is absent: never written, deleted or expired.
      *
      * @throws ErasedException if the value was erased
      */
@@ -86,37 +96,45 @@ public final class Snapshot {
         return view.get(table, key);
     }
 
-    /** The newest revision of a key, or null if the key is absent. */
+    /**
+     * Returns the newest revision of a key, or null if the key is absent. Unlike {@link #get}, this does not throw for
+     * an erased value, but returns a revision in the state {@link Revision.State#ERASED}.
+     */
     public @Nullable Revision find(TableName table, byte[] key) throws IOException {
         return view.find(table, key);
     }
 
-    /** A cursor over the present keys of a table. The caller closes it. */
+    /**
+     * Returns a cursor (iterator) over a range of a table's keys, without deleted and expired keys. The caller must
+     * close it.
+     */
     public Cursor cursor(TableName table, KeyRange range) throws IOException {
         return new Cursor(view.cursor(table, range));
     }
 
-    /** Every revision of a key, newest first, including deletes and expired entries. */
+    /** Returns all revisions of a key in this snapshot, newest first, including deletes and expired entries. */
     public List<Revision> history(TableName table, byte[] key) throws IOException {
         return view.history(table, key);
     }
 
     /**
-     * A page of the history of a key, oldest revision first, including deletes and expired entries. Only the page is
-     * held in memory.
+     * Returns one page of a key's history, oldest revision first, including deletes and expired entries. Only the page
+     * is held in memory.
      *
-     * @param from the smallest sequence of interest
-     * @param countMax the most revisions, at least 1
-     * @param bytesMax the page ends after this many bytes of values, but has at least one revision
+     * @param from the lowest sequence to include: 0 for the first page, and then {@link HistoryPage#next}
+     * @param countMax the maximum number of revisions in the page, at least 1
+     * @param bytesMax the page ends once its values reach this many bytes, but it always includes the first revision
      */
     public HistoryPage history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException {
         return view.history(table, key, from, countMax, bytesMax);
     }
 
     /**
-     * As {@link #history(TableName, byte[], long, int, long)}, but the newest revision comes first.
+     * Returns one page of a key's history, newest revision first. The limits work as in
+     * {@link #history(TableName, byte[], long, int, long)}.
      *
-     * @param from the largest sequence of interest: {@link Long#MAX_VALUE}, and then {@link HistoryPage#next}
+     * @param from the highest sequence to include: {@link Long#MAX_VALUE} for the first page, and then
+     *     {@link HistoryPage#next}
      */
     public HistoryPage reversedHistory(TableName table, byte[] key, long from, int countMax, long bytesMax)
             throws IOException {
@@ -124,7 +142,8 @@ public final class Snapshot {
     }
 
     /**
-     * The sequences of all revisions of the keys in a range, also of deleted and expired keys. It stops at a limit.
+     * Returns the sequences of all revisions of the keys in a range, including deleted and expired keys, but at most
+     * {@code limit} of them.
      *
      * @hidden
      */
@@ -147,27 +166,27 @@ public final class Snapshot {
     }
 
     /**
-     * Searches a table for entries with certain fields.
+     * Runs a query on a table's JSON values, and returns one page of results. A secondary index is used if one applies.
      *
-     * @throws SearchLimitException if that takes too much time or memory
+     * @throws SearchLimitException if the search would take too much time or memory
      */
     public Hits search(Query query) throws IOException {
         return search(query, () -> {});
     }
 
     /**
-     * As {@link #search(Query)}.
+     * Runs a query like {@link #search(Query)}, with a callback for cancellation.
      *
-     * @param goingOn called regularly; an exception that it throws ends the search
+     * @param goingOn called periodically; an exception that it throws aborts the search
      */
     public Hits search(Query query, Runnable goingOn) throws IOException {
         return search(query, goingOn, Map.of());
     }
 
     /**
-     * As {@link #search(Query, Runnable)}, for a query that lists no entries.
+     * Runs a counting or aggregating query, and reads some keys from other snapshots.
      *
-     * @param replaced keys that count as they are in other snapshots
+     * @param replaced maps each such key to the snapshot from which it is read
      * @hidden
      */
     @Internal
@@ -178,9 +197,11 @@ public final class Snapshot {
     }
 
     /**
-     * An entry that a search in this snapshot has found, with its value.
+     * Returns the entry of a search hit, with its value. The value is read unless the hit already contains it.
      *
-     * @param table in which it was found
+     * @param table the table that was searched
+     * @param hit a hit from a search in this snapshot
+     * @throws IllegalArgumentException if the value must be read, and the key is absent from this snapshot
      */
     public Revision read(TableName table, Hits.Hit hit) throws IOException {
         Revision known = hit.revision();
@@ -191,17 +212,23 @@ public final class Snapshot {
         return revision;
     }
 
-    /** All tables that were created or have entries, and {@code default}, sorted by name. */
+    /**
+     * Returns all user tables that were created or have entries in this snapshot, and always {@code default}, sorted by
+     * name.
+     */
     public List<TableInfo> tables() throws IOException {
         return view.tables();
     }
 
-    /** The retention rule of a table; {@link RetentionRule#NONE} if it has none. */
+    /** Returns a table's retention rule, or {@link RetentionRule#NONE} if it has none. */
     public RetentionRule retention(TableName table) throws IOException {
         return RetentionReader.rule(view, table);
     }
 
-    /** What the database requires of new writes. */
+    /**
+     * Returns the table constraints (rules) in this snapshot, and whether tables accept writes without having been
+     * created.
+     */
     public TableRules rules() throws IOException {
         Map<TableName, String> conditions = new HashMap<>();
         try (KeyCursor cursor = view.cursor(SystemTables.RULES, KeyRange.all())) {
@@ -217,63 +244,69 @@ public final class Snapshot {
         return new TableRules(RulesTable.allowsImplicit(view.get(SystemTables.RULES, RulesTable.IMPLICIT)), conditions);
     }
 
-    /** Whether a table gives proofs of state. */
+    /** Returns whether state proofs are enabled for a table. */
     public boolean isProved(TableName table) throws IOException {
         return StateTable.parse(view.get(SystemTables.STATE, StateTable.key(table)))
                 .proved();
     }
 
-    /** The legal holds that stand, sorted by name. */
+    /** Returns the legal holds that are active in this snapshot, sorted by name. */
     public List<Hold> holds() throws IOException {
         return RetentionReader.holds(view);
     }
 
     /**
-     * The same snapshot, for callers that must know the size of a value before it is read into memory.
+     * Returns a view of this snapshot that reports each value's size before reading it, so that the caller can reserve
+     * memory.
      *
-     * @param announced receives the length of each value that is not in the index, before the value is read. An
-     *     exception that it throws ends the read. A search does not announce the values that it only examines, one at
-     *     a time
+     * @param announced receives the length in bytes of each value that is not stored inline in the index, before the
+     *     value is read. An exception that it throws aborts the read. A search does not report the values that it only
+     *     examines, because it holds just one at a time
      */
     public Snapshot announcing(IntConsumer announced) {
         return with(view.announcing(announced));
     }
 
-    /** The same snapshot with expired entries visible. */
+    /** Returns a view of this snapshot in which no entry has expired. */
     public Snapshot withExpired() {
         return with(view.withExpired());
     }
 
     /**
-     * The same snapshot with the entries that have expired since its moment. That is the time that it was asked for, or
-     * else that of its newest block.
+     * Returns a view of this snapshot that evaluates expiry at the point in time that the snapshot shows, so that
+     * entries which have expired since then are visible. That point is the requested time for
+     * {@link BlockDb#snapshotAtTime}, the time of creation for {@link BlockDb#snapshot}, and otherwise the timestamp of
+     * the snapshot's newest block.
      */
     public Snapshot withSinceExpired() {
-        return with(view.at(view.entries(), moment.time()));
+        return with(view.at(view.entries(), pointInTime.time()));
     }
 
     private Snapshot with(ReadView other) {
-        return new Snapshot(moment.with(other, moment.time()), indexes);
+        return new Snapshot(pointInTime.with(other, pointInTime.time()), indexes);
     }
 
     /**
-     * The same entries, as the moment of another time.
+     * Returns a snapshot of the same entries that represents the given point in time, in microseconds since the Unix
+     * epoch. Diffs and {@link #withSinceExpired} evaluate expiry at that time.
      *
      * @hidden
      */
     @Internal
     public Snapshot dated(long micros) {
-        return new Snapshot(moment.with(view, micros), indexes);
+        return new Snapshot(pointInTime.with(view, micros), indexes);
     }
 
     /**
-     * A page of what has happened to the records of a table after an earlier snapshot, up to this one. Both count
-     * {@linkplain #withSinceExpired as they were}. If a search for an end user leaves out entries of
-     * {@code several users}, it logs a warning. {@link #activity(Snapshot, ActivityQuery, String)} returns that warning
-     * with its page.
+     * Returns one page of the changes to a table's records between an earlier snapshot and this one. Each snapshot
+     * evaluates expiry {@linkplain #withSinceExpired at its own point in time}.
      *
-     * @param from null to begin before the first entry
-     * @throws IllegalArgumentException if it is later than this one, or of another database
+     * <p>If a filter on an end user skips entries that are attributed to {@code several users}, this logs a warning.
+     * {@link #activity(Snapshot, ActivityQuery, String)} returns that warning with its page instead.
+     *
+     * @param from the earlier snapshot; null to start before the first entry
+     * @throws IllegalArgumentException if {@code from} is later than this snapshot, or belongs to another database
+     *     instance
      */
     public DiffPage diff(@Nullable Snapshot from, DiffQuery query) throws IOException {
         AuthorSearch author = AuthorSearch.resolve(query.authors(), () -> PrincipalReader.list(view), id -> true);
@@ -284,7 +317,8 @@ public final class Snapshot {
     }
 
     /**
-     * The same without looking up names, which not every caller of a server may do.
+     * Returns one page of changes like {@link #diff(Snapshot, DiffQuery)}, but does not resolve principal names in the
+     * author filter. Not every caller of a server may look those up.
      *
      * @hidden
      */
@@ -294,7 +328,8 @@ public final class Snapshot {
     }
 
     /**
-     * The same, with warnings of left-out entries of several users or references.
+     * Returns one page of changes without resolving principal names. {@code warnings} receives a message if the author
+     * filter skips entries that are attributed to several users or references.
      *
      * @hidden
      */
@@ -311,7 +346,8 @@ public final class Snapshot {
     }
 
     /**
-     * A page of changes in the ledger of this snapshot, without large values.
+     * Returns one page of the changes between two bounds in this snapshot's ledger. The bytes of large values are
+     * omitted; {@link LargeValues} loads them.
      *
      * @hidden
      */
@@ -321,40 +357,41 @@ public final class Snapshot {
     }
 
     /**
-     * The same, with warnings of left-out entries of several users or references.
+     * Returns one page of the changes between two bounds, without the bytes of large values. {@code warnings} receives
+     * a message if the author filter skips entries that are attributed to several users or references.
      *
      * @hidden
      */
     @Internal
     public DiffPage diff(DiffBound from, DiffBound to, DiffQuery query, Consumer<String> warnings) throws IOException {
-        return new DiffExecution(view, moment.blocks(), query, from, to, warnings).run();
+        return new DiffExecution(view, pointInTime.blocks(), query, from, to, warnings).run();
     }
 
     /**
-     * This snapshot as an end of a period.
+     * Returns this snapshot as the start or end bound of a diff.
      *
-     * @param replaced keys that count as they are in other snapshots
+     * @param replaced keys that are to be read from other snapshots, each mapped to its snapshot
      * @hidden
      */
     @Internal
     public DiffBound bound(Map<byte[], Snapshot> replaced) {
-        NavigableMap<byte[], Long> late = new TreeMap<>(Arrays::compareUnsigned);
-        replaced.forEach((key, other) -> late.put(key, other.sequence()));
-        return new DiffBound(sequence(), moment.time(), late);
+        NavigableMap<byte[], Long> entriesByKey = new TreeMap<>(Arrays::compareUnsigned);
+        replaced.forEach((key, other) -> entriesByKey.put(key, other.sequence()));
+        return new DiffBound(sequence(), pointInTime.time(), entriesByKey);
     }
 
     /**
-     * Returns one page of the entries that were written between an earlier snapshot and this one, the newest first.
+     * Returns one page of the activity log: the entries written between an earlier snapshot and this one, newest first.
      *
-     * @param from null to begin before the first entry
-     * @param cursor null for the first page, and then {@link Activity#cursor}. It works in a later snapshot too. Even
-     *     an edited one stays between the two snapshots
-     * @throws IllegalArgumentException if the other snapshot or the cursor is later than this one, or of another
+     * @param from the earlier snapshot; null to start before the first entry
+     * @param cursor null for the first page, and then {@link Activity#cursor}. A cursor also works with a later
+     *     snapshot. Even a tampered cursor cannot reach entries outside the two snapshots
+     * @throws IllegalArgumentException if {@code from} or the cursor is later than this snapshot, or belongs to another
      *     database
      */
     public Activity activity(@Nullable Snapshot from, ActivityQuery query, @Nullable String cursor) throws IOException {
         requireSameDatabase(from);
-        SnapshotActivity activity = new SnapshotActivity(view, moment.blocks());
+        SnapshotActivity activity = new SnapshotActivity(view, pointInTime.blocks());
         long first = from == null ? 0 : from.sequence();
         return cursor == null ? activity.since(first, query) : activity.after(cursor, first, query);
     }
@@ -366,9 +403,9 @@ public final class Snapshot {
     }
 
     /**
-     * The same without looking up names.
+     * Returns one page of the activity log since an earlier snapshot, without resolving principal names.
      *
-     * @param remaining as in the page before; {@link Long#MAX_VALUE} for the first one
+     * @param remaining {@link ActivityPage#remaining} of the previous page; {@link Long#MAX_VALUE} for the first page
      * @hidden
      */
     @Internal
@@ -381,7 +418,8 @@ public final class Snapshot {
     }
 
     /**
-     * The same in a shard, between two cuts.
+     * Returns one page of this shard's activity log between the bounds of two cross-shard snapshots, without resolving
+     * principal names.
      *
      * @hidden
      */
@@ -392,7 +430,8 @@ public final class Snapshot {
     }
 
     /**
-     * The same, with warnings of left-out entries of several users or references.
+     * Returns one page of the activity log between two bounds. {@code warnings} receives a message if the author filter
+     * skips entries that are attributed to several users or references.
      *
      * @hidden
      */
@@ -404,6 +443,6 @@ public final class Snapshot {
             long remaining,
             Consumer<String> warnings)
             throws IOException {
-        return new ActivityScan(view, moment.blocks(), query).run(from, to, remaining, warnings);
+        return new ActivityScan(view, pointInTime.blocks(), query).run(from, to, remaining, warnings);
     }
 }

@@ -5,36 +5,37 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Statistics of an open database, available without reading all of it.
+ * The statistics of an open database, which are cheap to obtain. All sizes are in bytes.
  *
  * @param directory the data directory
- * @param ledgerId id of the ledger in hex
- * @param blocks number of blocks
- * @param entries number of entries
- * @param headHash hash of the newest block in hex
- * @param headTimestamp time of the newest block, in microseconds since the Unix epoch
- * @param syncedBlocks number of blocks that are known to be on disk
- * @param signedBlocks number of blocks that the newest signed checkpoint covers, as recorded beside the keys; 0 if none
- *     was signed
- * @param signingProblem why the database cannot sign checkpoints at the moment, or null
- * @param tables number of tables that were created
- * @param ledgerBytes size of the ledger's files
- * @param ledgerSegments number of the ledger's files
- * @param indexBytes as {@link DiskUse#index}
- * @param sstablesPerLevel number of SSTables in each level, starting with level 0
- * @param memtables number of memtables: the active one and those that wait to be flushed
- * @param memtableEntries number of entries in memtables
- * @param memtableBytes memory that memtables take
- * @param flushes number of memtables flushed since the database was opened
- * @param compactions number of compactions since the database was opened
- * @param compactionDebtBytes size of the SSTables that wait to be compacted
- * @param stalls how often a writer had to wait for the index since the database was opened
- * @param stallMicros total time of these waits, in microseconds
- * @param pageCache statistics of the page cache
- * @param disk how the disk space is used
- * @param scrub results of background verification
- * @param pendingErasures number of erased values whose bytes may still be on the disk
- * @param recoveryNotes what was found and done when the database was opened, one sentence each
+ * @param ledgerId the id of the ledger, in hex
+ * @param blocks the number of blocks
+ * @param entries the number of entries
+ * @param headHash the hash of the newest block, in hex
+ * @param headTimestamp the timestamp of the newest block, in microseconds since the Unix epoch
+ * @param syncedBlocks the number of blocks that are known to be synced to disk
+ * @param signedBlocks the number of blocks that the newest signed checkpoint covers, according to its copy beside the
+ *     signing keys; 0 if none was signed
+ * @param signingProblem why the database cannot sign checkpoints at present, or null
+ * @param tables the number of explicitly created tables
+ * @param ledgerBytes the size of the ledger's files
+ * @param ledgerSegments the number of the ledger's segment files
+ * @param indexBytes the size of the indexes and other files; the same as {@link DiskUse#index}
+ * @param sstablesPerLevel the number of SSTables in each level, starting with level 0
+ * @param memtables the number of memtables: the active one, and those that await flushing
+ * @param memtableEntries the number of entries in memtables
+ * @param memtableBytes the memory that memtables use
+ * @param flushes the number of memtable flushes since the database was opened
+ * @param compactions the number of compactions since the database was opened
+ * @param compactionDebtBytes the size of the SSTables that await compaction
+ * @param stalls the number of write stalls, in which a writer waited for a flush or compaction, since the database was
+ *     opened
+ * @param stallMicros the total duration of those stalls, in microseconds
+ * @param pageCache the statistics of the SSTable page cache
+ * @param disk the disk usage and its growth rate
+ * @param scrub the results of background verification
+ * @param pendingErasures the number of erased values whose bytes may still be on disk
+ * @param recoveryNotes one sentence for each problem that recovery found or fixed when the database was opened
  * @param options the options of the open database
  */
 public record Stats(
@@ -66,12 +67,12 @@ public record Stats(
         long pendingErasures,
         List<String> recoveryNotes,
         Options options) {
-    /** Number of SSTables. */
+    /** Returns the total number of SSTables in all levels. */
     public int sstables() {
         return sstablesPerLevel.stream().mapToInt(Integer::intValue).sum();
     }
 
-    /** The same statistics with other disk figures. */
+    /** Returns a copy with {@link #disk} replaced. */
     public Stats withDisk(DiskUse use) {
         return new Stats(
                 directory,

@@ -1,10 +1,13 @@
 package io.blockdb.db;
 
-/** What may be done to the keys of a table. Fixed when the table is created. */
+/** Determines whether a table's keys can be updated and deleted. The policy is fixed when the table is created. */
 public enum TablePolicy {
-    /** A key is written once and keeps its value. */
+    /**
+     * Each key is written once, and cannot be updated or deleted. Putting the same value again succeeds, and writes
+     * nothing.
+     */
     WRITE_ONCE("write-once"),
-    /** A put adds a revision, a delete hides the key. The history keeps every revision. */
+    /** A put adds a revision, and a delete hides the key. The history keeps every revision. */
     VERSIONED("versioned");
 
     private final String text;
@@ -16,7 +19,7 @@ public enum TablePolicy {
     /**
      * Parses {@code write-once} or {@code versioned}.
      *
-     * @throws IllegalArgumentException if the text is neither
+     * @throws IllegalArgumentException if the string is anything else
      */
     public static TablePolicy parse(String text) {
         for (TablePolicy policy : values()) {
@@ -27,7 +30,7 @@ public enum TablePolicy {
         throw new IllegalArgumentException("policy must be write-once or versioned, is '" + text + "'");
     }
 
-    /** {@code write-once} or {@code versioned}, as in the ledger and on the command line. */
+    /** Returns {@code write-once} or {@code versioned}, as used in the ledger and on the command line. */
     @Override
     public String toString() {
         return text;

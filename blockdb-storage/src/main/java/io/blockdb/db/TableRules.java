@@ -6,27 +6,28 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a database requires of new writes.
+ * The constraints (rules) that a database enforces on new writes.
  *
- * @param implicitTables whether a table that was not created takes writes
- * @param conditions for each table that has a rule, what its values must meet
+ * @param implicitTables whether tables accept writes without having been created
+ * @param conditions for each table that has a constraint, the condition that its values must satisfy
  */
 public record TableRules(boolean implicitTables, Map<TableName, String> conditions) {
-    /** The rules of a new database. */
+    /** The settings of a new database: implicit tables are allowed, and no table has a constraint. */
     public static final TableRules NONE = new TableRules(true, Map.of());
 
-    /** Copies the map. */
+    /** Creates the rules with an unmodifiable copy of {@code conditions}. */
     public TableRules {
         conditions = Map.copyOf(conditions);
     }
 
-    /** The condition of a table; empty if it has none. */
+    /** Returns a table's constraint, or an empty string if it has none. */
     public String of(TableName table) {
         return conditions.getOrDefault(table, "");
     }
 
     /**
-     * The refusal of operations on a table that was not created.
+     * Returns the exception that rejects the operations at the given indexes, because their table was never created and
+     * implicit tables are disabled.
      *
      * @hidden
      */

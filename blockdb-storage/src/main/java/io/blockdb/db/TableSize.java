@@ -11,53 +11,57 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * The size of a table, determined without reading all of it.
+ * The number of entries in a table, obtained without a full scan.
  *
- * @param entries number of entries: every revision of every key, including deletes
- * @param estimated whether the number is an estimate, which may be off by some percent. Small tables are counted
+ * @param entries the number of entries: every revision of every key, including deletes
+ * @param estimated whether the number is an estimate, which may be off by a few percent. Small tables are counted
+ *     exactly
  */
 public record TableSize(long entries, boolean estimated) {
-    /** In each SSTable up to about this many entries are counted; more are estimated. */
+    /**
+     * The largest number of a table's entries that is counted exactly in an SSTable that it shares with other tables.
+     * Above this, the estimate is used.
+     */
     private static final long COUNTED_MAX = 10_000;
 
-    /** The current size of a table. */
+    /** Returns the current size of a table. */
     public static TableSize of(BlockDb db, TableName table) throws IOException {
         LsmIndex index = db.engine().state().index();
         for (; ; ) {
-            IndexState now = index.state();
-            if (now.tables().acquire()) {
+            IndexState indexState = index.state();
+            if (indexState.tables().acquire()) {
                 try {
-                    return of(index, now, table);
+                    return of(index, indexState, table);
                 } finally {
-                    now.tables().release();
+                    indexState.tables().release();
                 }
             }
         }
     }
 
-    private static TableSize of(LsmIndex index, IndexState now, TableName table) throws IOException {
-        long entries = count(now.active().cursor(table));
-        for (IndexState.FrozenMemtable frozen : now.frozen()) {
+    private static TableSize of(LsmIndex index, IndexState indexState, TableName table) throws IOException {
+        long entries = count(indexState.active().cursor(table));
+        for (IndexState.FrozenMemtable frozen : indexState.frozen()) {
             entries += count(frozen.memtable().cursor(table));
         }
         boolean estimated = false;
         byte[] first = table.indexKey(new byte[0]);
-        byte[] behind = table.indexKeyBehindAll();
-        for (SstableInfo file : now.tables().version().files()) {
-            if (!file.overlaps(first, behind)) {
+        byte[] upperBound = table.indexKeyBehindAll();
+        for (SstableInfo file : indexState.tables().version().files()) {
+            if (!file.overlaps(first, upperBound)) {
                 continue;
             }
             if (Arrays.compareUnsigned(first, file.smallestKey()) <= 0
-                    && Arrays.compareUnsigned(file.largestKey(), behind) < 0) {
+                    && Arrays.compareUnsigned(file.largestKey(), upperBound) < 0) {
                 entries += file.entries();
                 continue;
             }
             try (SharedSstable shared = index.acquire(file)) {
                 Sstable sstable = shared.table();
-                double share = sstable.shareBefore(behind) - sstable.shareBefore(first);
-                long about = Math.round(share * file.entries());
-                estimated |= about > COUNTED_MAX;
-                entries += about > COUNTED_MAX ? about : count(sstable.cursor(table));
+                double share = sstable.shareBefore(upperBound) - sstable.shareBefore(first);
+                long estimate = Math.round(share * file.entries());
+                estimated |= estimate > COUNTED_MAX;
+                entries += estimate > COUNTED_MAX ? estimate : count(sstable.cursor(table));
             }
         }
         return new TableSize(entries, estimated);
@@ -66,7 +70,7 @@ public record TableSize(long entries, boolean estimated) {
     private static long count(EntryCursor entries) throws IOException {
         long count = 0;
         try (entries) {
-            for (boolean there = entries.first(); there; there = entries.next()) {
+            for (boolean valid = entries.first(); valid; valid = entries.next()) {
                 count++;
             }
         }

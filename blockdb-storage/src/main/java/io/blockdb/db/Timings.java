@@ -6,39 +6,41 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Histograms of how long writing, reading and background work take. Create one, pass it to {@link Options#withTimings},
- * and read it at any time. It can be passed on to the next database that is opened, and then continues. Without one
- * nothing is measured.
+ * Latency histograms for writes, reads and background tasks. Create an instance, pass it to
+ * {@link Options#withTimings}, and read it at any time. An instance can be reused for the next database that is opened,
+ * and then keeps accumulating. Without one, nothing is measured.
  *
- * <p>Recording reads the clock and does two additions, and allocates nothing. The measurements are for people; the
- * engine's decisions never depend on them.
+ * <p>Recording a duration takes one clock read and two atomic additions, and allocates nothing. A put reads the clock
+ * nine times, which takes 0.25 µs, or an eighth of an unsynced put. The measurements never affect the engine's
+ * behaviour.
  *
- * <p>A put reads the clock nine times, which takes 0.25 µs: an eighth of a put that is not synced.
- *
- * <p>Threading: any thread. A histogram that is read during a recording may miss it.
+ * <p>Threading: thread-safe. A histogram that is read during a concurrent recording may not include it.
  */
 public final class Timings {
-    /** The measured stages. */
+    /** The operations, and the stages of a write, that have their own histogram. */
     public enum Stage {
-        /** Encoding and hashing the entries of a batch, in the thread that writes it. */
+        /** Encoding and hashing a batch's entries, in the writer's thread. */
         HASH,
-        /** From the moment a batch is handed in until it is taken for a block. */
+        /** The time that a batch waits in the commit queue before it is taken for a block. */
         QUEUE,
-        /** Checking the batches of a block against the rules and the existing entries. */
+        /** Validating a block's batches against the table definitions and the existing entries. */
         DECIDE,
-        /** Encoding a block and handing it to the operating system. */
+        /** Encoding a block and passing it to the operating system, without the sync. */
         WRITE,
-        /** Inserting the entries of a block into the memtable. */
+        /** Inserting a block's entries into the memtable. */
         INDEX,
-        /** Waiting for a sync of the ledger. */
+        /** Waiting for an fsync of the ledger. */
         SYNC,
-        /** The whole time of a batch, from hashing until it is answered. */
+        /** The total latency of a batch, from hashing until it is acknowledged. */
         TOTAL,
-        /** Finding the newest entry of a key, if there is one, and reading its value. */
+        /**
+         * A point read: looking up a key's newest entry and reading its value. Reads of keys that have no entry are not
+         * recorded.
+         */
         READ,
-        /** Waiting until other transactions release a lock. */
+        /** Waiting for another transaction to release a lock. */
         LOCK,
-        /** Writing one memtable as an SSTable. */
+        /** Flushing one memtable to an SSTable. */
         FLUSH,
         /** One compaction, including the flushes that interrupted it. */
         COMPACTION
@@ -73,72 +75,78 @@ public final class Timings {
         10_000_000_000L
     };
 
-    /** Index of the sum. It follows the buckets, the last of which has no bound. */
+    /**
+     * The array index of the sum of all durations. It follows the bucket counts, which include a final unbounded
+     * bucket.
+     */
     private static final int SUM = BOUNDS.length + 1;
 
     private static final Timings OFF = new Timings(false);
 
-    private final boolean on;
-    /** The buckets of each stage, followed by the sum. */
+    private final boolean enabled;
+    /** For each stage, the bucket counts followed by the sum of all durations in nanoseconds. */
     private final Map<Stage, AtomicLongArray> recorded = new EnumMap<>(Stage.class);
 
-    /** Timings with nothing recorded yet. */
+    /** Creates empty histograms, with recording enabled. */
     public Timings() {
         this(true);
     }
 
-    private Timings(boolean on) {
-        this.on = on;
+    private Timings(boolean enabled) {
+        this.enabled = enabled;
         for (Stage stage : Stage.values()) {
             recorded.put(stage, new AtomicLongArray(SUM + 1));
         }
     }
 
-    /** Timings that measure nothing. */
+    /** Returns the shared instance that records nothing. */
     static Timings off() {
         return OFF;
     }
 
     /**
-     * The distribution of the times of a stage.
+     * The distribution of one stage's durations.
      *
-     * @param counts number of times in each bucket. The last bucket counts those above the last bound
-     * @param sumNanos sum of all times, in nanoseconds
+     * @param counts the number of durations in each bucket, not cumulative. {@link Timings#boundsNanos} gives the
+     *     buckets' upper bounds, and the last count is for the durations above the last bound
+     * @param sumNanos the sum of all durations, in nanoseconds
      */
     public record Histogram(List<Long> counts, long sumNanos) {
-        /** Number of recorded times. */
+        /** Returns the total number of recorded durations. */
         public long count() {
             return counts.stream().mapToLong(Long::longValue).sum();
         }
     }
 
     /**
-     * Upper bounds of the buckets in nanoseconds, ascending. One more bucket, without a bound, follows the last one.
+     * Returns the inclusive upper bounds of the buckets, in nanoseconds and in ascending order. A histogram has one
+     * more bucket, which is unbounded.
      */
     public static long[] boundsNanos() {
         return BOUNDS.clone();
     }
 
-    /** The recorded times of a stage. */
+    /** Returns a copy of a stage's current histogram. */
     public Histogram of(Stage stage) {
-        AtomicLongArray classes = classes(stage);
+        AtomicLongArray buckets = buckets(stage);
         Long[] counts = new Long[SUM];
         for (int i = 0; i < counts.length; i++) {
-            counts[i] = classes.get(i);
+            counts[i] = buckets.get(i);
         }
-        return new Histogram(List.of(counts), classes.get(SUM));
+        return new Histogram(List.of(counts), buckets.get(SUM));
     }
 
-    /** A start time for {@link #record}, in nanoseconds; 0 if nothing is measured. */
+    /** Returns a start time for {@link #record}, in nanoseconds; 0 if recording is disabled. */
     public long now() {
-        return on ? System.nanoTime() : 0;
+        return enabled ? System.nanoTime() : 0;
     }
 
     /**
-     * Records that a stage took from {@code since} until now. Returns the current time, at which the next stage begins.
+     * Records the time from {@code since} until now as a duration of the given stage. Returns the current time, for use
+     * as the next stage's start, or 0 if recording is disabled.
      */
     public long record(Stage stage, long since) {
-        if (!on) {
+        if (!enabled) {
             return 0;
         }
         long now = System.nanoTime();
@@ -146,24 +154,24 @@ public final class Timings {
         return now;
     }
 
-    /** Records the duration of a stage. */
+    /** Records a duration of the given stage, unless recording is disabled. */
     void add(Stage stage, long nanos) {
-        if (on) {
-            AtomicLongArray classes = classes(stage);
-            classes.getAndIncrement(classOf(nanos));
-            classes.getAndAdd(SUM, nanos);
+        if (enabled) {
+            AtomicLongArray buckets = buckets(stage);
+            buckets.getAndIncrement(bucketOf(nanos));
+            buckets.getAndAdd(SUM, nanos);
         }
     }
 
-    private AtomicLongArray classes(Stage stage) {
-        AtomicLongArray classes = recorded.get(stage);
-        if (classes == null) {
+    private AtomicLongArray buckets(Stage stage) {
+        AtomicLongArray buckets = recorded.get(stage);
+        if (buckets == null) {
             throw new AssertionError(stage);
         }
-        return classes;
+        return buckets;
     }
 
-    private static int classOf(long nanos) {
+    private static int bucketOf(long nanos) {
         int low = 0;
         int high = BOUNDS.length;
         while (low < high) {

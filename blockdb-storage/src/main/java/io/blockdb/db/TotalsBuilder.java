@@ -13,9 +13,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts changed records, and adds up their fields by the rules of a search.
+ * Accumulates the {@link DiffTotals} of a diff: counts the changed records by kind, and sums their fields in the same
+ * way as a search does.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  *
  * @hidden
  */
@@ -26,14 +27,18 @@ public final class TotalsBuilder {
     private final QueryMatcher before;
     private final QueryMatcher after;
 
-    /** @param fields those to add up, separated by commas */
+    /**
+     * Creates a builder with no records.
+     *
+     * @param fields the comma-separated fields to sum; empty for none
+     */
     public TotalsBuilder(String fields) {
         this.sums = Query.of(TableName.DEFAULT).sum(fields);
         this.before = new QueryMatcher(sums.criteria(), done -> {});
         this.after = new QueryMatcher(sums.criteria(), done -> {});
     }
 
-    /** Takes a record that has its values. */
+    /** Counts a changed record, and adds its old and new values to the sums. The values must include their bytes. */
     public void add(RecordChange change) {
         count(change.kind());
         if (change.before() != null) {
@@ -44,19 +49,22 @@ public final class TotalsBuilder {
         }
     }
 
-    /** Counts a record. */
+    /** Counts a changed record without adding to the sums. */
     public void count(RecordChange.Kind kind) {
         counts.merge(kind, 1L, Long::sum);
     }
 
-    /** Adds a value to the sums before or after. Null is one that cannot be read. */
+    /**
+     * Adds a value to the sums for the end of the period if {@code isAfter} is true, and otherwise to those for its
+     * start. A null value counts as unreadable.
+     */
     public void add(boolean isAfter, byte[] key, byte @Nullable [] value) {
         QueryMatcher side = isAfter ? after : before;
         side.recordGaps(key, value, side.place(value) != null);
         side.total();
     }
 
-    /** The totals so far. */
+    /** Returns the totals accumulated so far. */
     public DiffTotals build() {
         Hits none = new Hits(List.of(), 0, true, 0, null);
         Hits first = before.completed(none);

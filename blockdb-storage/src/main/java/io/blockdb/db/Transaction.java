@@ -24,60 +24,64 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes that take effect together or not at all. {@link BlockDb#begin} starts a transaction, and
- * {@link BlockDb#transact} runs one and repeats it if somebody else was faster.
+ * A serializable transaction, whose writes take effect atomically. {@link BlockDb#begin} starts one, and
+ * {@link BlockDb#transact} also commits it and retries after a conflict.
  *
- * <p><b>What is guaranteed.</b> Transactions are strictly serializable: the result is as if each committed transaction
- * had run alone, at one moment between its begin and the end of its commit. All reads see the database as it was when
- * the transaction began, and the transaction's own writes. {@link #commit} writes one batch, on the condition that
- * nothing that was read has changed. Otherwise it throws a {@link ConflictException}, and nothing is written.
+ * <p><b>Isolation.</b> Transactions are strictly serializable: each committed transaction appears to have run alone, at
+ * one instant between its start and the end of its commit. Reads see a snapshot from the start of the transaction, plus
+ * the transaction's own writes. Concurrency control is optimistic. Writes are buffered, and {@link #commit} writes them
+ * as one batch, provided that nothing that was read has changed. Otherwise it throws {@link ConflictException}, and
+ * writes nothing. {@link #getForUpdate} locks a key to avoid such conflicts.
  *
- * <p><b>What a caller must not do.</b> Do not keep a transaction open while you wait for a person or for another
- * system: others wait for its locks, and a conflict becomes likely. Do not write to the same keys with
- * {@link BlockDb#put} or {@link BlockDb#write} meanwhile: the transaction would meet its own write as a conflict.
+ * <p><b>What to avoid.</b> Do not keep a transaction open while waiting for a person or another system: others wait for
+ * its locks, and a conflict becomes likely. Do not write the same keys with {@link BlockDb#put} or
+ * {@link BlockDb#write} while it is open, because the transaction would conflict with that write.
  *
- * <p>A transaction has the limits of a {@link WriteBatch}: 10,000 writes, 10,000 keys read, and 8 MiB. It cannot read
- * or write system tables. Keys and values are not copied; do not change their arrays before it has ended.
+ * <p><b>Limits.</b> A transaction has the limits of a {@link WriteBatch}: 10,000 writes, 10,000 keys read, and 8 MiB.
+ * It cannot read or write system tables. Keys and values are not copied, so do not modify their arrays before the
+ * transaction has ended. After it has ended, reads, writes and commits throw {@link IllegalStateException}.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe. Use a transaction from one thread at a time.
  */
 public final class Transaction implements AutoCloseable {
     private static final long ABSENT = -1;
 
     private final Transactions transactions;
     private final LockOwner owner;
-    /** Records the outcome of a transaction with an id; null if it has none. */
+    /** The operation that records the commit of a transaction with an id; null if the transaction has no id. */
     private final Operation.@Nullable EndTransaction commit;
-    /** Whether nothing can be written. Reads are not remembered then, because nothing depends on them. */
+    /** Whether this transaction is read-only. It then keeps no read set, because it has no commit to validate. */
     private final boolean readOnly;
 
     private final Map<LockTarget, LockMode> locked = new HashMap<>(0);
     private Snapshot snapshot;
 
-    /** For each key that was read, its {@link #lastChange} at the first read. */
+    /** The read set: for each key that was read, its {@link #lastChange} at the first read. */
     private final KeyMap<Long> reads = new KeyMap<>();
 
     private final List<TransactionScan> scans = new ArrayList<>(0);
     private final KeyMap<Written> writes = new KeyMap<>();
 
-    /** For each write, what {@link #writes} had before it. */
-    private final List<Undo> undos = new ArrayList<>();
+    /** The undo log for savepoints: for each write, the key's previous entry in {@link #writes}. */
+    private final List<Undo> undoLog = new ArrayList<>();
 
-    /** The savepoints that were not undone, oldest first. */
+    /** The savepoints that are still valid, oldest first. */
     private final List<Savepoint> savepoints = new ArrayList<>(0);
 
     private Author author = Author.NONE;
-    private List<Condition.Unchanged> rights = List.of();
+    private List<Condition.Unchanged> permissionConditions = List.of();
     private boolean verified;
     private boolean ended;
 
-    /** Whether it has requested a lock on every member of its cluster. */
+    /** Whether this transaction has requested a cluster-wide lock, which every member holds. */
     private boolean locksEverywhere;
 
-    /** Whether the transaction has ended, and its locks wait for {@link #again}. */
+    /**
+     * Whether this transaction has ended in a conflict, and keeps its locks for the retry that {@link #again} creates.
+     */
     private boolean keepsLocks;
 
-    /** The last write of a key. The value is null if the key was deleted. */
+    /** A key's latest buffered write. A null value denotes a delete. */
     record Written(byte @Nullable [] value, long expiresAt) {
         boolean isDelete() {
             return value == null;
@@ -87,7 +91,10 @@ public final class Transaction implements AutoCloseable {
     private record Undo(
             TableName table, byte[] key, @Nullable Written before) {}
 
-    /** A point in a transaction to which {@link #rollbackTo} returns. */
+    /**
+     * A marker in a transaction, created by {@link Transaction#savepoint}. {@link Transaction#rollbackTo} undoes the
+     * writes made after it.
+     */
     public static final class Savepoint {
         private final int number;
         private final int writes;
@@ -107,21 +114,28 @@ public final class Transaction implements AutoCloseable {
         this.snapshot = transactions.snapshot();
     }
 
-    /** Sets the author of the entries, as {@link WriteBatch#author}. */
+    /**
+     * Sets the author that is recorded in all of this transaction's entries. {@link WriteBatch#author(String)}
+     * describes the limits.
+     */
     public Transaction author(String name) {
         this.author = author.through(name);
         return this;
     }
 
-    /** Names the end user of the entries, as {@link WriteBatch#onBehalfOf(String, String)}. */
+    /**
+     * Sets the end user and the optional reference that are recorded in all of this transaction's entries. See
+     * {@link WriteBatch#onBehalfOf(String, String)}.
+     */
     public Transaction onBehalfOf(String endUser, @Nullable String reference) {
         this.author = Author.onBehalfOf(endUser, reference).through(author.principal());
         return this;
     }
 
     /**
-     * Says whether the author will verify the commit. The entry before it shows where it begins, so
-     * {@link #commitAsync} then lets it follow no entry of another author in its block.
+     * Declares whether the author will verify the commit with receipts. Verification needs the preceding entry to prove
+     * where the batch begins. {@link #commitAsync} therefore ensures that the batch follows no other author's entry in
+     * its block.
      *
      * @hidden
      */
@@ -131,18 +145,25 @@ public final class Transaction implements AutoCloseable {
         return this;
     }
 
-    /** Commits only if the author still has its rights: see {@link Principals#basis}. */
+    /**
+     * Makes the commit conditional on the author's permissions being unchanged.
+     *
+     * @param basis the conditions returned by {@link Principals#basis}
+     */
     public Transaction expect(List<Condition.Unchanged> basis) {
-        this.rights = List.copyOf(basis);
+        this.permissionConditions = List.copyOf(basis);
         return this;
     }
 
-    /** Locks keys and ranges before anything is read. The reads then see all earlier writes to them. */
+    /**
+     * Acquires locks on keys and ranges before the first read, and then takes a new snapshot, so that reads see all
+     * earlier writes to them.
+     */
     void lock(Map<LockTarget, LockMode> targets) {
         targets.forEach((target, mode) -> {
-            if (!holds(target, mode)) {
-                boolean unused =
-                        Transactions.await(remember(target, mode, transactions.lockAsync(owner, target, mode)));
+            if (!holdsLock(target, mode)) {
+                boolean unused = Transactions.await(
+                        recordWhenGranted(target, mode, transactions.lockAsync(owner, target, mode)));
             }
         });
         if (!targets.isEmpty()) {
@@ -150,13 +171,16 @@ public final class Transaction implements AutoCloseable {
         }
     }
 
-    private boolean holds(LockTarget target, LockMode mode) {
+    private boolean holdsLock(LockTarget target, LockMode mode) {
         LockMode held = locked.get(target);
         return held == LockMode.EXCLUSIVE || held == mode;
     }
 
-    /** Notes a lock once it is granted. Null stands for a lock that was granted at once, here and in the result. */
-    private @Nullable CompletableFuture<Void> remember(
+    /**
+     * Adds a lock to {@link #locked} once it is granted. Both in {@code granted} and in the result, null means that the
+     * lock was granted immediately.
+     */
+    private @Nullable CompletableFuture<Void> recordWhenGranted(
             LockTarget target, LockMode mode, @Nullable CompletableFuture<Void> granted) {
         if (granted != null) {
             return granted.thenRun(() -> locked.put(target, mode));
@@ -165,13 +189,16 @@ public final class Transaction implements AutoCloseable {
         return null;
     }
 
-    /** Locks a key that is read for update. Returns null if there is nothing to wait for. */
+    /**
+     * Requests an exclusive lock on a key that is read for update. The lock is cluster-wide if the transaction has an
+     * id. Returns null if there is no need to wait.
+     */
     private @Nullable CompletableFuture<Void> lockForUpdate(LockTarget key) {
-        if (holds(key, LockMode.EXCLUSIVE)) {
+        if (holdsLock(key, LockMode.EXCLUSIVE)) {
             return null;
         }
         locksEverywhere = commit != null;
-        return remember(
+        return recordWhenGranted(
                 key,
                 LockMode.EXCLUSIVE,
                 locksEverywhere
@@ -180,29 +207,33 @@ public final class Transaction implements AutoCloseable {
     }
 
     /**
-     * Locks a key that is about to be written. Returns null if there is nothing to wait for. A transaction that others
-     * may be waiting for on another member must wait there too, or no member would see a deadlock between them.
+     * Requests an exclusive lock on a key that is about to be committed. Returns null if there is no need to wait. If
+     * this transaction holds cluster-wide locks, others may be waiting for it on another member. It must then wait
+     * cluster-wide too, or no member could detect a deadlock between them.
      */
     private @Nullable CompletableFuture<Void> lockForCommit(LockTarget key) {
-        if (holds(key, LockMode.EXCLUSIVE)) {
+        if (holdsLock(key, LockMode.EXCLUSIVE)) {
             return null;
         }
         if (!locksEverywhere) {
-            return remember(key, LockMode.EXCLUSIVE, transactions.lockAsync(owner, key, LockMode.EXCLUSIVE));
+            return recordWhenGranted(key, LockMode.EXCLUSIVE, transactions.lockAsync(owner, key, LockMode.EXCLUSIVE));
         }
         boolean free = transactions.tryLock(owner, key);
-        return remember(key, LockMode.EXCLUSIVE, free ? null : transactions.lockEverywhere(owner, key));
+        return recordWhenGranted(key, LockMode.EXCLUSIVE, free ? null : transactions.lockEverywhere(owner, key));
     }
 
-    boolean belongsTo(Transactions others) {
-        return transactions == others;
+    boolean belongsTo(Transactions manager) {
+        return transactions == manager;
     }
 
     boolean hasLocked(List<LockTarget> targets) {
         return locked.keySet().stream().anyMatch(held -> targets.stream().anyMatch(held::overlaps));
     }
 
-    /** The locks that keep others from changing what this transaction has read or written, in order. */
+    /**
+     * Returns the locks, in sorted order, that would protect everything this transaction has read, written or locked. A
+     * retry acquires them in advance.
+     */
     Map<LockTarget, LockMode> used() throws IOException {
         Map<LockTarget, LockMode> used = new TreeMap<>();
         for (TransactionScan scan : scans) {
@@ -219,7 +250,7 @@ public final class Transaction implements AutoCloseable {
     }
 
     /**
-     * The value of a key, or null if the key is absent.
+     * Returns the value of a key, or null if the key is absent. The result reflects this transaction's own writes.
      *
      * @throws ErasedException if the value was erased
      */
@@ -230,8 +261,8 @@ public final class Transaction implements AutoCloseable {
     }
 
     /**
-     * The newest revision of a key, or null if the key is absent. A key that the transaction itself has written has the
-     * sequence -1, because its entry does not exist yet.
+     * Returns the newest revision of a key, or null if the key is absent. A revision that this transaction has written
+     * has the sequence -1, because it is not in the ledger yet.
      */
     public @Nullable Revision find(TableName table, byte[] key) throws IOException {
         checkOpen(table);
@@ -245,13 +276,16 @@ public final class Transaction implements AutoCloseable {
     }
 
     /**
-     * As {@link #get}, for a key that the transaction will write. Locks the key until the transaction ends: others who
-     * use this method, and other writes to the key, wait.
+     * Locks a key exclusively and returns its latest value, or null if it is absent, like SQL's
+     * {@code SELECT … FOR UPDATE}. Use this for a key that the transaction will write. Until the transaction ends,
+     * other writes to the key and other calls of this method wait.
      *
-     * @throws ConflictException if the key has changed since the transaction began, together with something that was
-     *     read before
-     * @throws io.blockdb.locks.DeadlockException if transactions wait for one another; roll this one back
-     * @throws LockTimeoutException if another transaction keeps the key locked
+     * @throws ErasedException if the value was erased
+     * @throws ConflictException if the key has changed since the transaction's snapshot, and the snapshot cannot be
+     *     advanced: the transaction has already read this or another changed key, or has scanned a range
+     * @throws io.blockdb.locks.DeadlockException if this transaction was chosen as the victim of a deadlock; roll it
+     *     back
+     * @throws LockTimeoutException if the lock is not granted within 10 seconds
      */
     public byte @Nullable [] getForUpdate(TableName table, byte[] key) throws IOException {
         checkWritable(table);
@@ -259,14 +293,15 @@ public final class Transaction implements AutoCloseable {
         boolean unused = Transactions.await(lockForUpdate(LockTarget.key(table, key.clone())));
         Snapshot newer = transactions.snapshot();
         if (newer.newestSequence(table, key) != snapshot.newestSequence(table, key)) {
-            moveTo(newer, key);
+            advanceSnapshot(newer, key);
         }
         return get(table, key);
     }
 
     /**
-     * Locks a key as {@link #getForUpdate} does, but blocks no thread. Use the transaction again when the future has
-     * completed; then {@link #getForUpdate} does not wait. The future fails with what that method would throw.
+     * Locks a key like {@link #getForUpdate}, but without blocking or reading it. Do not use the transaction until the
+     * future has completed. After that, {@link #getForUpdate} does not wait for this key. The future fails with a
+     * {@link LockTimeoutException} or a {@link io.blockdb.locks.DeadlockException} if the lock is not granted.
      */
     public CompletableFuture<Void> lockAsync(TableName table, byte[] key) {
         checkWritable(table);
@@ -276,11 +311,12 @@ public final class Transaction implements AutoCloseable {
     }
 
     /**
-     * Reads from a newer snapshot from now on, if it has the same answers to all keys that were read.
+     * Advances the transaction to a newer snapshot. Throws a {@link ConflictException} if a key in the read set differs
+     * there, or if a range was scanned.
      *
-     * @param changed the key that has changed since the transaction began
+     * @param changed the key whose change makes the newer snapshot necessary
      */
-    private void moveTo(Snapshot newer, byte[] changed) throws IOException {
+    private void advanceSnapshot(Snapshot newer, byte[] changed) throws IOException {
         checkReads(newer);
         for (TransactionScan scan : scans) {
             Condition read = scan.condition();
@@ -300,7 +336,10 @@ public final class Transaction implements AutoCloseable {
         });
     }
 
-    /** The sequence of a revision, or that of its erasure, or {@link #ABSENT}. */
+    /**
+     * Returns the sequence of a revision's last change: its own, or that of its erasure. Returns {@link #ABSENT} for
+     * null.
+     */
     private static long lastChange(@Nullable Revision revision) {
         return revision == null ? ABSENT : Math.max(revision.sequence(), revision.erasureSequence());
     }
@@ -318,14 +357,17 @@ public final class Transaction implements AutoCloseable {
 
     private @Nullable Revision read(TableName table, byte[] key) throws IOException {
         Revision revision = snapshot.find(table, key);
-        // An erasure shows in every snapshot, so a second read may differ from the first.
+        // Record only the first read. A later read can differ, because an erasure affects existing snapshots too.
         if (!readOnly && reads.get(table, key) == null) {
             reads.set(table, key.clone(), lastChange(revision));
         }
         return revision;
     }
 
-    /** Reads the present keys of a range. The caller closes the scan. */
+    /**
+     * Returns an iterator over a range of keys, which includes this transaction's own writes. The commit fails if
+     * another writer changes the part of the range that was read. The caller must close the scan.
+     */
     public TransactionScan scan(TableName table, KeyRange range) throws IOException {
         checkOpen(table);
         TransactionScan scan = new TransactionScan(writes, table, range, snapshot);
@@ -336,19 +378,19 @@ public final class Transaction implements AutoCloseable {
     }
 
     /**
-     * Puts a key. In a write-once table, putting the value that is already there writes nothing.
+     * Buffers a put of a key. In a write-once table, putting the value that the key already has does nothing.
      *
-     * @throws DuplicateKeyException if the key of a write-once table has another value
+     * @throws DuplicateKeyException if the table is write-once and the key has a different value
      */
     public void put(TableName table, byte[] key, byte[] value) throws IOException {
         put(table, key, value, 0);
     }
 
     /**
-     * Puts a key that expires into a versioned table.
+     * Buffers a put of a key with an expiry time, which requires a versioned table.
      *
-     * @param expiresAt when the entry expires, in microseconds since the Unix epoch; 0 if never. {@link
-     *     BlockDb#expiryAfter} computes it from a lifetime
+     * @param expiresAt the expiry time, in microseconds since the Unix epoch; 0 for no expiry.
+     *     {@link BlockDb#expiryAfter} computes it from a time to live
      */
     public void put(TableName table, byte[] key, byte[] value, long expiresAt) throws IOException {
         checkWritable(table);
@@ -367,7 +409,7 @@ public final class Transaction implements AutoCloseable {
     }
 
     /**
-     * Deletes a key of a versioned table. The key then reads as absent; its history remains.
+     * Buffers a delete of a key in a versioned table. The key then reads as absent, but its history remains.
      *
      * @throws RefusedException if the table is write-once, or the key is absent
      */
@@ -392,22 +434,23 @@ public final class Transaction implements AutoCloseable {
     }
 
     private void write(TableName table, byte[] key, Written written) {
-        undos.add(new Undo(table, key, writes.set(table, key, written)));
+        undoLog.add(new Undo(table, key, writes.set(table, key, written)));
     }
 
-    /** A point to which {@link #rollbackTo} can return. */
+    /** Creates a savepoint, to which {@link #rollbackTo} can return. */
     public Savepoint savepoint() {
         checkOpen();
-        Savepoint savepoint = new Savepoint(savepoints.size(), undos.size());
+        Savepoint savepoint = new Savepoint(savepoints.size(), undoLog.size());
         savepoints.add(savepoint);
         return savepoint;
     }
 
     /**
-     * Undoes the writes and the savepoints since a savepoint, which can be used again. What was read since then still
-     * counts for the commit.
+     * Undoes the writes made after a savepoint, and invalidates all later savepoints. The savepoint itself stays valid.
+     * Locks are kept, and keys that were read after the savepoint are still checked for conflicts at commit.
      *
-     * @throws IllegalArgumentException if the savepoint belongs to another transaction, or was itself undone
+     * @throws IllegalArgumentException if the savepoint belongs to another transaction, or was invalidated by an
+     *     earlier rollback
      */
     public void rollbackTo(Savepoint savepoint) {
         checkOpen();
@@ -416,32 +459,34 @@ public final class Transaction implements AutoCloseable {
                     + " transaction, or a rollback to an earlier savepoint has undone it");
         }
         savepoints.subList(savepoint.number + 1, savepoints.size()).clear();
-        while (undos.size() > savepoint.writes) {
-            Undo undo = undos.remove(undos.size() - 1);
+        while (undoLog.size() > savepoint.writes) {
+            Undo undo = undoLog.remove(undoLog.size() - 1);
             writes.set(undo.table(), undo.key(), undo.before());
         }
     }
 
     /**
-     * Commits, and returns once the writes are durable. The transaction has ended afterwards, also if this throws.
+     * Commits the transaction, and returns once its writes are durable. This ends the transaction, even if it throws.
      *
-     * @return where the writes are in the ledger, or null if there were none
-     * @throws ConflictException if something that was read has changed; nothing was written
-     * @throws io.blockdb.locks.DeadlockException as {@link #getForUpdate}, for the keys to be written
-     * @throws LockTimeoutException as {@link #getForUpdate}, for the keys to be written
-     * @throws IOException and others, as {@link BlockDb#write}
+     * @return the location of the writes in the ledger, or null if there was nothing to write
+     * @throws ConflictException if something that the transaction read has changed; nothing was written
+     * @throws io.blockdb.locks.DeadlockException if locking the written keys caused a deadlock; nothing was written
+     * @throws LockTimeoutException if one of the written keys could not be locked within 10 seconds; nothing was
+     *     written
+     * @throws IOException if the write fails. The commit can throw any exception of {@link BlockDb#write}
      */
     public @Nullable Commit commit() throws IOException {
         return commit(false);
     }
 
     /**
-     * As {@link #commit()}.
+     * Commits the transaction like {@link #commit()}.
      *
-     * @param repeated whether {@link #again} follows after a conflict. Then the locks are kept for it
+     * @param willRetry whether the caller will retry with {@link #again} after a conflict. The locks are then kept for
+     *     that retry
      */
     @Nullable
-    Commit commit(boolean repeated) throws IOException {
+    Commit commit(boolean willRetry) throws IOException {
         checkOpen();
         ended = true;
         Throwable failure = null;
@@ -452,11 +497,12 @@ public final class Transaction implements AutoCloseable {
             }
             if (!transactions.isIdle()) {
                 boolean waited = false;
-                for (LockTarget target : written()) {
+                for (LockTarget target : writtenKeys()) {
                     waited |= Transactions.await(lockForCommit(target));
                 }
                 if (waited) {
-                    // Others have probably changed what was read. Handing in the batch would take longer to find out.
+                    // The previous lock holder has probably changed the read set. Checking locally fails faster than
+                    // submitting the batch.
                     checkReads(transactions.snapshot());
                 }
             }
@@ -465,12 +511,12 @@ public final class Transaction implements AutoCloseable {
             failure = e;
             throw e;
         } finally {
-            keepsLocks = repeated && failure instanceof ConflictException;
+            keepsLocks = willRetry && failure instanceof ConflictException;
             transactions.ended(keepsLocks ? null : owner, failure);
         }
     }
 
-    /** A new transaction for another attempt, which takes over the locks that {@link #commit(boolean)} has kept. */
+    /** Creates the transaction for a retry. It inherits the locks that {@link #commit(boolean)} has kept. */
     Transaction again() {
         Transaction next = new Transaction(transactions, owner, null, false);
         next.locked.putAll(locked);
@@ -483,9 +529,10 @@ public final class Transaction implements AutoCloseable {
     }
 
     /**
-     * As {@link #commit}, but blocks no thread. The future fails with what that method would throw.
+     * Commits the transaction without waiting for locks or for the write. The future completes with what
+     * {@link #commit()} would return or throw.
      *
-     * @param answers completes the future
+     * @param answers the executor in which the result of the write is delivered
      */
     public CompletableFuture<@Nullable Commit> commitAsync(Executor answers) {
         checkOpen();
@@ -495,7 +542,7 @@ public final class Transaction implements AutoCloseable {
             WriteBatch batch = batch();
             committed = batch == null
                     ? CompletableFuture.completedFuture(null)
-                    : lockAll(written().iterator())
+                    : lockAll(writtenKeys().iterator())
                             .thenCompose(locks -> transactions.commitAsync(batch, verified, answers));
         } catch (IOException | RuntimeException e) {
             committed = CompletableFuture.failedFuture(e);
@@ -505,8 +552,8 @@ public final class Transaction implements AutoCloseable {
     }
 
     /**
-     * Locks keys as a commit does, for writes that the caller commits in other ledgers. The future fails as
-     * {@link #lockAsync} does.
+     * Locks the keys of the given entries as a commit would, for writes that the caller commits in other ledgers. The
+     * future fails on a deadlock or a lock timeout.
      *
      * @hidden
      */
@@ -531,13 +578,16 @@ public final class Transaction implements AutoCloseable {
         return CompletableFuture.completedFuture(null);
     }
 
-    private List<LockTarget> written() throws IOException {
-        List<LockTarget> targets = new ArrayList<>(undos.size());
+    private List<LockTarget> writtenKeys() throws IOException {
+        List<LockTarget> targets = new ArrayList<>(undoLog.size());
         writes.forEach((table, key, written) -> targets.add(LockTarget.key(table, key)));
         return targets;
     }
 
-    /** The writes, on the condition that nothing that was read has changed; null if there are none. */
+    /**
+     * Builds the batch to commit: the buffered writes, with a condition for everything that was read. Returns null if
+     * there is nothing to write.
+     */
     private @Nullable WriteBatch batch() throws IOException {
         WriteBatch batch = new WriteBatch().author(author.toString());
         writes.forEach((table, key, written) -> {
@@ -549,13 +599,13 @@ public final class Transaction implements AutoCloseable {
             }
         });
         if (batch.size() == 0) {
-            // All reads saw one snapshot, so they need no check.
+            // Without writes there is nothing to validate, because all reads are consistent with one snapshot.
             return null;
         }
         if (commit != null) {
             batch.add(commit);
         }
-        rights.forEach(batch::expect);
+        permissionConditions.forEach(batch::expect);
         reads.forEach((table, key, sequence) -> batch.expect(condition(table, key, sequence)));
         List<Condition> ranges = new ArrayList<>(scans.size());
         for (TransactionScan scan : scans) {
@@ -568,7 +618,10 @@ public final class Transaction implements AutoCloseable {
         return batch;
     }
 
-    /** Ends the transaction. Nothing is written. Does nothing if it has ended already. */
+    /**
+     * Aborts the transaction: discards its writes, and releases its locks. This does nothing if the transaction has
+     * already ended.
+     */
     public void rollback() {
         if (!ended) {
             ended = true;
@@ -576,7 +629,7 @@ public final class Transaction implements AutoCloseable {
         }
     }
 
-    /** As {@link #rollback}. */
+    /** Rolls the transaction back, unless it has already been committed or rolled back. */
     @Override
     public void close() {
         rollback();

@@ -1,15 +1,15 @@
 package io.blockdb.db;
 
 /**
- * What transactions did since the database was opened.
+ * Transaction statistics since the database was opened.
  *
- * @param open transactions that have begun and not ended
- * @param committed transactions that were committed
- * @param rolledBack transactions that their callers gave up
- * @param conflicts commits that were refused because something that was read had changed
- * @param deadlocks transactions that gave way because others waited for them in a circle
- * @param lockTimeouts requests for a lock that were given up
- * @param lockWaits requests for a lock that had to wait; {@link Timings} has how long
+ * @param open the number of transactions that are currently open
+ * @param committed the number of committed transactions
+ * @param rolledBack the number of transactions that were rolled back, or closed without a commit
+ * @param conflicts the number of commits that were rejected because something that was read had changed
+ * @param deadlocks the number of transactions that were aborted to resolve a deadlock
+ * @param lockTimeouts the number of lock requests that timed out
+ * @param lockWaits the number of lock requests that had to wait; {@link Timings} records how long
  */
 public record TransactionCounts(
         long open,

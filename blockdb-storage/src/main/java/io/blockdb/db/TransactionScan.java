@@ -10,11 +10,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the present keys of a range in a transaction, in the order of their unsigned bytes, with the writes of the
- * transaction itself. {@code while (scan.next()) { … }} visits all of them. The transaction depends on the part of the
- * range that was read, so stop as soon as you have what you need.
+ * A forward iterator over a range of keys in a transaction, in unsigned lexicographic byte order. It merges the
+ * transaction's own writes with its snapshot, and skips deleted and expired keys. {@code while (scan.next()) { … }}
+ * visits all keys.
  *
- * <p>An open scan keeps files open; close it. Threading: one thread at a time.
+ * <p>The part of the range that was visited joins the transaction's read set, so stopping early makes conflicts less
+ * likely. Close every scan, because it keeps files open.
+ *
+ * <p>Threading: not thread-safe.
  */
 public final class TransactionScan implements Closeable {
     private static final byte[] FIRST = {};
@@ -25,16 +28,16 @@ public final class TransactionScan implements Closeable {
     private final Snapshot snapshot;
     private final Cursor stored;
 
-    /** Whether {@link #stored} was moved to its first key. */
+    /** Whether {@link #stored} has been positioned at its first key. */
     private boolean started;
 
     private byte @Nullable [] key;
 
-    /** The transaction's own write of the current key, or null if the value is the stored one. */
-    private Transaction.@Nullable Written own;
+    /** The transaction's buffered write of the current key, or null if the value comes from the snapshot. */
+    private Transaction.@Nullable Written ownWrite;
 
-    /** The last key that was visited, or null if there was none yet. */
-    private byte @Nullable [] reached;
+    /** The greatest key visited so far, including keys that the transaction has deleted; null before the first one. */
+    private byte @Nullable [] lastVisited;
 
     private boolean complete;
 
@@ -47,37 +50,37 @@ public final class TransactionScan implements Closeable {
         this.stored = snapshot.cursor(table, range);
     }
 
-    /** Moves to the next key, or to the first one if the scan is new. Returns false if there is none. */
+    /** Moves to the next key, or to the first key if the scan is new. Returns false if there is none. */
     public boolean next() throws IOException {
         if (complete) {
             return false;
         }
         while (true) {
             skipStored();
-            Map.Entry<byte[], Transaction.Written> written = nextOwn();
+            Map.Entry<byte[], Transaction.Written> written = nextOwnWrite();
             byte[] storedKey = stored.valid() ? stored.key() : null;
             if (written != null && (storedKey == null || Arrays.compareUnsigned(written.getKey(), storedKey) <= 0)) {
-                reached = written.getKey();
+                lastVisited = written.getKey();
                 if (written.getValue().isDelete()) {
                     continue;
                 }
                 key = written.getKey();
-                own = written.getValue();
+                ownWrite = written.getValue();
                 return true;
             }
             key = storedKey;
-            own = null;
+            ownWrite = null;
             complete = storedKey == null;
             if (!complete) {
-                reached = storedKey;
+                lastVisited = storedKey;
             }
             return !complete;
         }
     }
 
-    /** Moves the stored keys past the last key that was visited. */
+    /** Advances the snapshot's cursor past the last visited key. */
     private void skipStored() throws IOException {
-        byte[] last = reached;
+        byte[] last = lastVisited;
         if (!started) {
             started = true;
             stored.first();
@@ -87,15 +90,19 @@ public final class TransactionScan implements Closeable {
         }
     }
 
-    private Map.@Nullable Entry<byte[], Transaction.Written> nextOwn() {
-        byte[] last = reached;
+    private Map.@Nullable Entry<byte[], Transaction.Written> nextOwnWrite() {
+        byte[] last = lastVisited;
         byte[] from = range.from();
         Map.Entry<byte[], Transaction.Written> next =
                 last == null ? writes.from(table, from == null ? FIRST : from) : writes.after(table, last);
         return next == null || !range.contains(next.getKey()) ? null : next;
     }
 
-    /** The current key. A copy, unless the transaction wrote it. */
+    /**
+     * Returns the current key. The array is a copy, unless the transaction itself wrote the key.
+     *
+     * @throws IllegalStateException if the scan is not positioned at a key
+     */
     public byte[] key() {
         byte[] current = key;
         if (current == null) {
@@ -104,50 +111,50 @@ public final class TransactionScan implements Closeable {
         return current;
     }
 
-    /** The current entry. Its sequence is -1 if the transaction itself has written it. */
+    /** Returns the current key's revision. Its sequence is -1 if the transaction itself has written it. */
     public Revision revision() throws IOException {
-        Transaction.Written written = own;
+        Transaction.Written written = ownWrite;
         return written == null
                 ? stored.revision()
                 : new Revision(table, key(), -1, Revision.State.PRESENT, written.value(), written.expiresAt(), -1);
     }
 
     /**
-     * The value of the current key.
+     * Returns the current key's value.
      *
      * @throws ErasedException if the value was erased
      */
     public byte[] value() throws IOException {
         key();
-        Transaction.Written written = own;
+        Transaction.Written written = ownWrite;
         byte[] value = written == null ? null : written.value();
         return value == null ? stored.value() : value;
     }
 
-    /** The part of the range that was read, or null if nothing was. */
-    private @Nullable KeyRange read() {
-        byte[] last = reached;
+    /** Returns the part of the range that has been scanned, or null if nothing has. */
+    private @Nullable KeyRange scannedRange() {
+        byte[] last = lastVisited;
         if (complete) {
             return range;
         }
-        // The least key that is greater than the last one has one more byte.
+        // Appending a zero byte gives the last key's immediate successor, which is the exclusive upper bound.
         return last == null ? null : KeyRange.between(range.from(), Arrays.copyOf(last, last.length + 1));
     }
 
-    /** The condition that nobody changes what was read, or null if nothing was read. */
+    /** Returns the commit condition that the scanned range is unchanged, or null if nothing was scanned. */
     @Nullable
     Condition condition() {
-        KeyRange read = read();
-        return read == null
+        KeyRange scanned = scannedRange();
+        return scanned == null
                 ? null
-                : new Condition.RangeUnchanged(table, read, snapshot.sequence(), snapshot.timeMicros());
+                : new Condition.RangeUnchanged(table, scanned, snapshot.sequence(), snapshot.timeMicros());
     }
 
-    /** What to lock so that nobody changes what was read, or null if nothing was read. */
+    /** Returns the scanned range as a lock target, or null if nothing was scanned. */
     @Nullable
     LockTarget target() {
-        KeyRange read = read();
-        return read == null ? null : LockTarget.range(table, read.from(), read.to());
+        KeyRange scanned = scannedRange();
+        return scanned == null ? null : LockTarget.range(table, scanned.from(), scanned.to());
     }
 
     @Override

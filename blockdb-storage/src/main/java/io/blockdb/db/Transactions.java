@@ -31,29 +31,34 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transactions of a database: begins them, holds their locks, and repeats those that met a conflict.
+ * The transaction manager of a database. It begins transactions, manages their locks, and retries those of
+ * {@link BlockDb#transact} after a conflict.
  *
- * <p>Locks only let others wait instead of fail. Whether a transaction can be committed is decided by its conditions
- * alone, so a lost lock costs a repetition and never a wrong result.
+ * <p>Locks only make conflicting transactions wait instead of fail. Correctness depends solely on the conditions that
+ * are checked at commit, so a lost lock causes a retry, never a wrong result.
  *
  * <p><b>Clusters.</b> A transaction with an id spans several requests, so a key that it reads for update is locked on
- * every member ({@link DistributedLocks}). All other locks last only for one command or commit, and stay on this
+ * every member ({@link DistributedLocks}). All other locks last for only one command or commit, and are local to this
  * member. Every write and every lock request waits for both kinds.
  *
- * <p><b>Ids.</b> A caller that loses the answer to a commit does not know what became of it. If the transaction was
- * begun with an id, {@link #outcome} tells. Each such transaction adds one entry to the ledger.
+ * <p><b>Ids.</b> If the response to a commit is lost, the caller cannot tell whether the transaction committed. For a
+ * transaction that was {@linkplain #begin(String) begun with an id}, {@link #outcome} resolves that. Recording the
+ * outcome adds one entry to the ledger.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class Transactions {
     private static final int ATTEMPTS_MAX = 100;
     private static final int LOCKS_MAX = 1_000_000;
 
-    /** The transaction that {@link #run} runs on this thread, in whatever database. */
+    /** The transaction that {@link #run} is executing on this thread, in any database. */
     private static final ThreadLocal<@Nullable Transaction> RUNNING = new ThreadLocal<>();
 
-    /** How long a transaction waits for a lock, and how long a write waits before it goes ahead regardless. */
-    private static final Duration WAIT_MAX = Duration.ofSeconds(10);
+    /**
+     * The lock timeout. After this time a transaction fails, and a write outside a transaction proceeds despite the
+     * lock.
+     */
+    private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(10);
 
     private final Supplier<Snapshot> snapshots;
     private final TableCatalog catalog;
@@ -61,7 +66,7 @@ public final class Transactions {
     private final Timings timings;
     private final LockTable locks;
 
-    /** Null unless this database holds the locks of a cluster's member. */
+    /** The cluster-wide lock manager, or null if this database's locks are purely local. */
     private final @Nullable DistributedLocks cluster;
 
     private final LongAdder open = new LongAdder();
@@ -70,10 +75,14 @@ public final class Transactions {
     private final LongAdder conflicts = new LongAdder();
     private final LongAdder lockTimeouts = new LongAdder();
 
-    /** Whether the rules are known to have reached the level that records outcomes. */
+    /** Whether the ledger's feature version is known to support recording transaction outcomes. */
     private volatile boolean recordsOutcomes;
 
-    /** @param snapshots returns a snapshot of the database as it is now */
+    /**
+     * Creates the transaction manager.
+     *
+     * @param snapshots supplies a snapshot of the current state
+     */
     Transactions(Supplier<Snapshot> snapshots, TableCatalog catalog, WritePath writePath, Timings timings) {
         this.snapshots = snapshots;
         this.catalog = catalog;
@@ -84,7 +93,7 @@ public final class Transactions {
     }
 
     /**
-     * Creates a lock table with the limits of a database.
+     * Creates a lock table with the same limits as a database's own.
      *
      * @hidden
      */
@@ -93,24 +102,31 @@ public final class Transactions {
         return new LockTable(Batch.OPERATIONS_MAX + Batch.CONDITIONS_MAX, LOCKS_MAX);
     }
 
-    /** As {@link BlockDb#begin}. */
+    /**
+     * Begins a serializable transaction, which the caller must commit or close. This is equivalent to
+     * {@link BlockDb#begin}.
+     */
     public Transaction begin() {
         long age = locks.nextAge();
         return begin(age, "transaction " + age, null);
     }
 
     /**
-     * Begins a transaction whose outcome is recorded in the ledger: see {@link #outcome}.
+     * Begins a transaction whose outcome is recorded in the ledger, so that {@link #outcome} can look it up.
      *
-     * @param id 1 to 128 printable ASCII characters without spaces, never used before. If it was, the commit is refused
+     * @param id 1 to 128 printable ASCII characters without spaces. If the id was used before, the commit is rejected
+     * @throws IllegalArgumentException if the id is invalid
      */
     public Transaction begin(String id) throws IOException {
         Operation.EndTransaction commit = new Operation.EndTransaction(id, true, "");
-        recordOutcomes();
+        enableOutcomeRecording();
         return begin(locks.nextAge(), id, commit);
     }
 
-    /** Begins a transaction that can only read, but any amount. All its reads see one moment. */
+    /**
+     * Begins a read-only transaction. All its reads see the same snapshot, and there is no limit on how much it reads.
+     * Its write methods throw {@link IllegalStateException}.
+     */
     public Transaction beginReadOnly() {
         long age = locks.nextAge();
         open.increment();
@@ -123,8 +139,9 @@ public final class Transactions {
     }
 
     /**
-     * How a transaction that was begun with an id has ended. Null if it has not, or if it wrote nothing. Its commit may
-     * still be under way: {@link #abort} makes sure.
+     * Returns the recorded outcome of a transaction that was begun with an id. Returns null if there is none, for
+     * example because the transaction wrote nothing or has not ended. Its commit may still be in flight in that case,
+     * so call {@link #abort} for a definite result.
      */
     public @Nullable TransactionOutcome outcome(String id) throws IOException {
         Revision revision = snapshots.get().find(SystemTables.TRANSACTIONS, TransactionsTable.key(id));
@@ -137,14 +154,14 @@ public final class Transactions {
     }
 
     /**
-     * Aborts a transaction that was begun with an id, unless it has ended. Works from any process, also if the one that
-     * began it is gone. A later commit is refused.
+     * Aborts the transaction with the given id, unless it has already committed or aborted. A later commit is then
+     * rejected. This works from any process, even if the one that began the transaction has gone.
      *
-     * @param reason why it is aborted, at most 4,096 bytes of UTF-8
-     * @return how the transaction has ended, which may be committed
+     * @param reason why the transaction is aborted, at most 4,096 bytes of UTF-8
+     * @return the final outcome, which is a commit if that came first
      */
     public TransactionOutcome abort(String id, String reason) throws IOException {
-        recordOutcomes();
+        enableOutcomeRecording();
         try {
             Commit unused = writePath.system(List.of(new Operation.EndTransaction(id, false, reason)), "");
         } catch (RefusedException e) {
@@ -159,8 +176,8 @@ public final class Transactions {
         return outcome;
     }
 
-    /** Raises the level of the rules if this is the first transaction with an id in this ledger. */
-    private void recordOutcomes() throws IOException {
+    /** Raises the ledger's feature version if it does not yet support recording transaction outcomes. */
+    private void enableOutcomeRecording() throws IOException {
         if (!recordsOutcomes) {
             byte[] level = snapshots.get().get(SystemTables.FORMAT, FeatureVersionTable.KEY);
             if (level == null || FeatureVersionTable.parse(level) < TransactionsTable.LEVEL) {
@@ -171,19 +188,21 @@ public final class Transactions {
                     if (e.reason() != RefusedException.Reason.LEVEL_CONFLICT) {
                         throw e;
                     }
-                    // An index has raised the level further meanwhile.
+                    // A concurrent change, such as a new index, has already raised the version further.
                 }
             }
             recordsOutcomes = true;
         }
     }
 
-    /** What is locked, and who waits for it. If there is more than {@code max}, what others wait for comes first. */
+    /**
+     * Returns up to {@code max} of the held and awaited locks. If there are more, the contended ones take precedence.
+     */
     public List<LockInfo> locks(int max) {
         return locks.list(max);
     }
 
-    /** What transactions did since the database was opened. */
+    /** Returns the transaction statistics since the database was opened. */
     public TransactionCounts counts() {
         return new TransactionCounts(
                 open.sum(),
@@ -195,11 +214,14 @@ public final class Transactions {
                 locks.waits());
     }
 
-    /** As {@link BlockDb#transact}. */
+    /**
+     * Runs a function in a transaction and commits it, with retries after a conflict or deadlock. Every attempt keeps
+     * the first attempt's age, so a retry does not become the youngest transaction, which is the victim of a deadlock.
+     */
     <T extends @Nullable Object, E extends Exception> T run(TransactionBody<T, E> body) throws IOException, E {
         Transaction outer = RUNNING.get();
         long age = locks.nextAge();
-        Map<LockTarget, LockMode> used = Map.of();
+        Map<LockTarget, LockMode> locksOfLastAttempt = Map.of();
         Transaction failed = null;
         for (int attempt = 1; ; attempt++) {
             Transaction transaction;
@@ -210,11 +232,12 @@ public final class Transactions {
                 transaction = failed.again();
             }
             RUNNING.set(transaction);
-            boolean prepared = false;
+            boolean locksAcquired = false;
             try {
-                // After a conflict, the others wait, so that this transaction cannot lose forever.
-                transaction.lock(used);
-                prepared = true;
+                // On a retry, first lock everything that the failed attempt used, so that this transaction cannot
+                // starve.
+                transaction.lock(locksOfLastAttempt);
+                locksAcquired = true;
                 T result = body.run(transaction);
                 transaction.commit(attempt < ATTEMPTS_MAX);
                 return result;
@@ -222,7 +245,7 @@ public final class Transactions {
                 if (attempt == ATTEMPTS_MAX) {
                     throw e;
                 }
-                used = prepared ? transaction.used() : used;
+                locksOfLastAttempt = locksAcquired ? transaction.used() : locksOfLastAttempt;
                 failed = transaction;
             } finally {
                 transaction.close();
@@ -231,7 +254,10 @@ public final class Transactions {
         }
     }
 
-    /** Blocks until a lock from {@link #lockAsync} or a method like it is granted. Returns whether it had to wait. */
+    /**
+     * Blocks until a lock requested with {@link #lockAsync} or a similar method is granted. Returns whether it had to
+     * wait, which is the case unless {@code granted} is null.
+     */
     static boolean await(@Nullable CompletableFuture<Void> granted) {
         if (granted != null) {
             join(granted);
@@ -240,18 +266,21 @@ public final class Transactions {
     }
 
     /**
-     * Locks a key or a range in this database's lock table.
+     * Requests a lock on a key or range in this database's lock table.
      *
-     * @return null if the lock was granted at once. Otherwise a future, which may fail with a {@link DeadlockException}
-     *     or a {@link LockTimeoutException}
+     * @return null if the lock was granted immediately. Otherwise a future, which may fail with a
+     *     {@link DeadlockException} or a {@link LockTimeoutException}
      */
     @Nullable
     CompletableFuture<Void> lockAsync(LockOwner owner, LockTarget target, LockMode mode) {
         LockWait wait = locks.lock(owner, target, mode);
-        return wait.isImmediate() ? null : orLockTimeout(inTime(wait), owner, target);
+        return wait.isImmediate() ? null : orLockTimeout(withTimeout(wait), owner, target);
     }
 
-    /** Locks a key exclusively on every member of the cluster, if there is one. Returns as {@link #lockAsync} does. */
+    /**
+     * Requests an exclusive lock on a key on every cluster member, or locally if there is no cluster. The result has
+     * the same meaning as that of {@link #lockAsync}.
+     */
     @Nullable
     CompletableFuture<Void> lockEverywhere(LockOwner owner, LockTarget key) {
         if (cluster == null) {
@@ -259,33 +288,39 @@ public final class Transactions {
         }
         long begin = timings.now();
         CompletableFuture<Boolean> granted = cluster.lock(owner, key)
-                .completeOnTimeout(false, WAIT_MAX.toMillis(), TimeUnit.MILLISECONDS)
-                .whenComplete((inTime, failure) -> timings.record(Timings.Stage.LOCK, begin));
+                .completeOnTimeout(false, LOCK_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .whenComplete((grantedInTime, failure) -> timings.record(Timings.Stage.LOCK, begin));
         return orLockTimeout(granted, owner, key);
     }
 
-    /** Locks a key exclusively in this database's lock table, unless that would mean waiting. */
+    /**
+     * Tries to lock a key exclusively in this database's lock table without waiting, and returns whether that
+     * succeeded.
+     */
     boolean tryLock(LockOwner owner, LockTarget key) {
         return locks.tryLock(owner, key);
     }
 
     private CompletableFuture<Void> orLockTimeout(
-            CompletableFuture<Boolean> inTime, LockOwner owner, LockTarget target) {
-        return inTime.thenAccept(granted -> {
+            CompletableFuture<Boolean> grantedInTime, LockOwner owner, LockTarget target) {
+        return grantedInTime.thenAccept(granted -> {
             if (!granted) {
                 lockTimeouts.increment();
-                throw new LockTimeoutException(owner.name(), target.toString(), holders(target), WAIT_MAX);
+                throw new LockTimeoutException(owner.name(), target.toString(), holders(target), LOCK_TIMEOUT);
             }
         });
     }
 
-    /** Completes when a lock is granted, with true, or when it took too long, with false. */
-    private CompletableFuture<Boolean> inTime(LockWait wait) {
+    /**
+     * Applies the lock timeout to a wait. The future completes with true if the lock is granted, and with false on
+     * timeout.
+     */
+    private CompletableFuture<Boolean> withTimeout(LockWait wait) {
         long begin = timings.now();
         return wait.future()
                 .thenApply(granted -> true)
-                .completeOnTimeout(false, WAIT_MAX.toMillis(), TimeUnit.MILLISECONDS)
-                // If it is too late to cancel, the answer is there.
+                .completeOnTimeout(false, LOCK_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                // If cancelling fails, the request was granted or aborted just now, so use that result.
                 .thenCompose(granted -> granted || wait.cancel()
                         ? CompletableFuture.completedFuture(granted)
                         : wait.future().thenApply(late -> true))
@@ -310,16 +345,17 @@ public final class Transactions {
                 .toList();
     }
 
-    /** Ends a transaction that was not committed. */
+    /** Counts a rolled-back transaction, and releases its locks. */
     void rolledBack(LockOwner owner) {
         rolledBack.increment();
         end(owner);
     }
 
     /**
-     * Ends a transaction after its commit.
+     * Counts the result of a commit attempt, and ends the transaction.
      *
-     * @param owner owns the locks to release; null: they are kept
+     * @param owner the owner whose locks to release; null to keep them for a retry
+     * @param failure why the commit failed; null if it succeeded
      */
     void ended(@Nullable LockOwner owner, @Nullable Throwable failure) {
         if (failure == null) {
@@ -351,45 +387,50 @@ public final class Transactions {
         return catalog.of(table).policy();
     }
 
-    /** Writes the batch of a transaction, which has all locks that it needs. */
+    /**
+     * Writes a transaction's batch without waiting for locks. The transaction must already hold those that it needs.
+     */
     Commit commit(WriteBatch batch) throws IOException {
         return writePath.write(batch);
     }
 
     /**
-     * Called before a write without a transaction. Waits until no transaction has locked one of its keys, but no longer
-     * than a transaction would.
+     * Blocks a write outside a transaction until none of its keys is locked, or until the lock timeout has passed.
      *
-     * @throws IllegalStateException if the transaction that runs on this thread has locked one of them
+     * @throws IllegalStateException if the transaction that {@link #run} is executing on this thread has locked one of
+     *     the keys
      */
     void awaitUnlocked(List<Operation> operations) {
         if (locks.isIdle()) {
             return;
         }
         List<LockTarget> targets = targets(operations);
-        Transaction own = RUNNING.get();
-        if (own != null && own.belongsTo(this) && own.hasLocked(targets)) {
+        Transaction current = RUNNING.get();
+        if (current != null && current.belongsTo(this) && current.hasLocked(targets)) {
             throw new IllegalStateException("this write would wait for the transaction that it is called from;"
                     + " write with the transaction instead");
         }
         LockWait wait = locks.awaitUnlocked(targets);
         if (!wait.isImmediate()) {
-            boolean unused = join(inTime(wait));
+            boolean unused = join(withTimeout(wait));
         }
     }
 
-    /** As {@link BlockDb#writeAsync}. Waits for locks as {@link #awaitUnlocked} does, but blocks no thread. */
+    /**
+     * Writes a batch asynchronously once none of its keys is locked, or the lock timeout has passed. No thread blocks
+     * for the locks.
+     */
     CompletableFuture<Commit> writeAsync(WriteBatch batch, Executor answers) throws IOException {
         return whenUnlocked(batch, answers, waited -> writePath.writeAsync(batch, answers));
     }
 
     /**
-     * Starts a write outside of transactions once none of its keys is locked, or after 10 seconds. If none is locked
-     * now, it starts in the calling thread, and its exceptions are thrown.
+     * Starts a write outside a transaction once none of its keys is locked, or after 10 seconds. If no key is locked
+     * now, the write starts in the calling thread, and its exceptions are thrown directly.
      *
-     * @param answers starts the write after a wait
-     * @throws LockedException if the write would have to wait, and is {@linkplain WriteBatch#withoutRetry not to be
-     *     overtaken}
+     * @param answers the executor that starts the write after a wait
+     * @throws LockedException if the write would have to wait, but
+     *     {@linkplain WriteBatch#withoutRetry must not be overtaken}
      * @hidden
      */
     @Internal
@@ -410,7 +451,7 @@ public final class Transactions {
         }
     }
 
-    /** Queues a write behind the locks on its keys. Returns null if there are none. */
+    /** Queues a write behind the locks on its keys. Returns null if none of them is locked. */
     private @Nullable LockWait queueIfLocked(WriteBatch batch) {
         if (locks.isIdle()) {
             return null;
@@ -426,13 +467,13 @@ public final class Transactions {
         return null;
     }
 
-    private <T> CompletableFuture<T> startAfter(@Nullable LockWait wait, Executor answers, DeferredWrite<T> write)
+    private <T> CompletableFuture<T> startAfter(@Nullable LockWait wait, Executor executor, DeferredWrite<T> write)
             throws IOException {
         if (wait == null) {
             return write.start(false);
         }
-        // Not on the thread that released the lock: it has its own work to do.
-        return inTime(wait).thenComposeAsync(unlocked -> resume(write), answers);
+        // Resume in the executor, so as not to delay the thread that released the lock.
+        return withTimeout(wait).thenComposeAsync(unlocked -> resume(write), executor);
     }
 
     private static <T> CompletableFuture<T> resume(DeferredWrite<T> write) {
@@ -443,7 +484,10 @@ public final class Transactions {
         }
     }
 
-    /** Writes the batch of a transaction, which has all locks that it needs. */
+    /**
+     * Writes a transaction's batch asynchronously, without waiting for locks. The transaction must already hold those
+     * that it needs.
+     */
     CompletableFuture<Commit> commitAsync(WriteBatch batch, boolean verified, Executor answers) {
         try {
             return writePath.writeAsync(batch, verified, answers);

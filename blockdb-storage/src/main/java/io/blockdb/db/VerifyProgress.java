@@ -1,14 +1,14 @@
 package io.blockdb.db;
 
-/** Receives the progress of verifying. Called now and then by the verifying thread. */
+/** A listener for the progress of a verification. The verifying thread calls it periodically. */
 @FunctionalInterface
 public interface VerifyProgress {
     /**
      * Reports progress.
      *
-     * @param bytesDone bytes of the ledger checked so far
-     * @param bytesTotal size of the ledger
-     * @param blocks number of blocks checked so far
+     * @param bytesDone the number of ledger bytes verified so far
+     * @param bytesTotal the size of the ledger in bytes
+     * @param blocks the number of blocks verified so far
      */
     void checked(long bytesDone, long bytesTotal, long blocks);
 }

@@ -10,17 +10,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of verifying.
+ * The result of verifying a database. {@link #valid} says whether it is intact.
  *
- * @param blocks number of blocks that were read and are good
- * @param entries number of their entries that were checked; 0 with {@link VerifyScope#quick}
- * @param bytes number of bytes read from the ledger and the index
- * @param micros duration in microseconds
- * @param direct whether all data was read from the disk, bypassing the system's cache. False if the file system keeps
- *     its files in memory or does not support such reads
- * @param failures the damage found, that of the ledger before that of derived files; empty if there is none
- * @param failuresOmitted number of further failures that are not listed
- * @param notes other remarks, one sentence each, such as what could not be checked and why
+ * @param blocks the number of blocks that were read and found intact
+ * @param entries the number of entries that were verified in those blocks; 0 with {@link VerifyScope#quick}
+ * @param bytes the number of bytes read from the ledger and the index
+ * @param micros the duration of the verification, in microseconds
+ * @param direct whether all data was read with direct I/O, bypassing the operating system's page cache. False if the
+ *     file system is in memory, or does not support direct I/O
+ * @param failures the corruption that was found, in the ledger first and then in derived files; empty if there is none
+ * @param failuresOmitted the number of further failures that are not listed
+ * @param notes other remarks, one sentence each, such as what could not be verified and why
  */
 public record VerifyReport(
         long blocks,
@@ -31,24 +31,25 @@ public record VerifyReport(
         List<Failure> failures,
         long failuresOmitted,
         List<String> notes) {
-    /** How a reason states the expected and the found value, if it does. */
+    /** Extracts the expected and the actual value from a failure's reason, if it states them. */
     private static final Pattern EXPECTED_FOUND =
             Pattern.compile("expected (.+?), found (.+?)(?: \\(.*\\))?$", Pattern.DOTALL);
 
     private static final int KEY_SHOWN = 64;
 
     /**
-     * A damaged place.
+     * One instance of corruption, with its location.
      *
-     * @param file the file, relative to the data directory
-     * @param offset offset of the damaged structure in the file, in bytes
-     * @param height height of the block, or of the first block that is not known to be good; -1 if there is none
-     * @param sequence sequence of the damaged entry, or -1 if the damage does not concern one entry
-     * @param table table of the entry, or null
-     * @param key key of the entry, or null; not copied
-     * @param expected the expected value, or null if only the reason describes the damage
-     * @param found the value found, or null
-     * @param reason the complete description in one sentence
+     * @param file the corrupt file, relative to the data directory
+     * @param offset the byte offset of the corrupt structure in the file
+     * @param height the height of the affected block, or of the first block that is not known to be intact; -1 if no
+     *     block is affected
+     * @param sequence the sequence of the corrupt entry, or -1 if the failure is not specific to one entry
+     * @param table the entry's table, or null
+     * @param key the entry's key, or null. The array is not copied
+     * @param expected the expected value, or null if only {@code reason} describes the failure
+     * @param found the actual value, or null if only {@code reason} describes the failure
+     * @param reason the full description, in one sentence
      */
     public record Failure(
             String file,
@@ -60,12 +61,15 @@ public record VerifyReport(
             @Nullable String expected,
             @Nullable String found,
             String reason) {
-        /** Damage that does not concern one entry. */
+        /**
+         * Creates a failure that is not specific to one entry. The expected and actual values are extracted from
+         * {@code reason}.
+         */
         public Failure(String file, long offset, long height, String reason) {
-            this(file, offset, height, -1, null, null, part(reason, 1), part(reason, 2), reason);
+            this(file, offset, height, -1, null, null, regexGroup(reason, 1), regexGroup(reason, 2), reason);
         }
 
-        /** Damage of an entry. */
+        /** Creates a failure for a corrupt entry, with the file, offset and reason of the given exception. */
         public Failure(
                 CorruptionException damage,
                 long height,
@@ -79,12 +83,12 @@ public record VerifyReport(
                     sequence,
                     table,
                     key,
-                    part(damage.reason(), 1),
-                    part(damage.reason(), 2),
+                    regexGroup(damage.reason(), 1),
+                    regexGroup(damage.reason(), 2),
                     damage.reason());
         }
 
-        private static @Nullable String part(String reason, int group) {
+        private static @Nullable String regexGroup(String reason, int group) {
             Matcher matcher = EXPECTED_FOUND.matcher(reason);
             return matcher.find() ? matcher.group(group) : null;
         }
@@ -124,7 +128,7 @@ public record VerifyReport(
         }
     }
 
-    /** Whether no damage was found. */
+    /** Returns whether the verification found no corruption. */
     public boolean valid() {
         return failures.isEmpty();
     }

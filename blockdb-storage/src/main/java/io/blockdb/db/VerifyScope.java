@@ -8,12 +8,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What to verify, and what to compare it with. Immutable; each {@code with…} method returns a changed copy.
+ * Selects which part of a database to verify, and which external checkpoints to check it against. Each {@code with…}
+ * method returns a modified copy.
  *
- * <p>Threading: any thread.
+ * <p>Threading: immutable and thread-safe.
  */
 public final class VerifyScope {
-    /** Everything. */
+    /** The scope of a full verification: all blocks, entries and indexes. */
     public static final VerifyScope ALL = new VerifyScope(0, false);
 
     private final long fromHeight;
@@ -25,11 +26,11 @@ public final class VerifyScope {
     private final long keptFree;
 
     /**
-     * All tables, starting at a block.
+     * Creates a scope that covers all tables, starting at a given block.
      *
-     * @param fromHeight the first block to check; earlier blocks are trusted
-     * @param quick whether to check only headers, the chain, the tree and the checksums of blocks, but neither entries
-     *     nor the index
+     * @param fromHeight the height of the first block to verify; earlier blocks are trusted
+     * @param quick whether to verify only the block headers, the hash chain, the Merkle tree and the block checksums,
+     *     and skip the entries and the index
      * @throws IllegalArgumentException if the height is negative
      */
     public VerifyScope(long fromHeight, boolean quick) {
@@ -56,32 +57,37 @@ public final class VerifyScope {
         this.keptFree = keptFree;
     }
 
-    /** The same scope, limited to the entries of one table. */
+    /** Returns a copy that verifies only the entries of one table. */
     public VerifyScope withTable(TableName only) {
         return new VerifyScope(fromHeight, quick, only, key, claims, tempDirectory, keptFree);
     }
 
-    /** The same scope, limited to the entries of one key. */
+    /** Returns a copy that verifies only the entries of one key. */
     public VerifyScope withKey(TableName onlyTable, byte[] onlyKey) {
         return new VerifyScope(fromHeight, quick, onlyTable, onlyKey.clone(), claims, tempDirectory, keptFree);
     }
 
-    /** The same scope, with checkpoints from other sources that the ledger must match. */
+    /**
+     * Returns a copy with the given external checkpoints, which the ledger must match. They replace any that were set
+     * before.
+     */
     public VerifyScope withClaims(List<RootClaim> more) {
         return new VerifyScope(fromHeight, quick, table, key, List.copyOf(more), tempDirectory, keptFree);
     }
 
     /**
-     * The same scope, with the directory for the temporary files of proved tables. Without it, a database that is open
-     * for writing uses its own directory, and any other uses the system's temporary directory. A server ignores it.
+     * Returns a copy with a directory for the temporary files that verifying proved tables needs. By default, a
+     * database that is open for writing uses its own directory, and any other uses the system's temporary directory. A
+     * server ignores this setting.
      */
     public VerifyScope withTempDirectory(Path directory) {
         return new VerifyScope(fromHeight, quick, table, key, claims, directory, keptFree);
     }
 
     /**
-     * The same scope, with the number of bytes that the temporary files must leave free on their disk. If they do not
-     * fit, the verification throws a {@code DiskFullException}. They always leave room for the writes of this process.
+     * Returns a copy with the number of bytes that temporary files must leave free on their disk. If the files do not
+     * fit, the verification throws a {@code DiskFullException}. Space for this process's own writes is always left
+     * free.
      *
      * @throws IllegalArgumentException if the number is negative
      */
@@ -92,52 +98,58 @@ public final class VerifyScope {
         return new VerifyScope(fromHeight, quick, table, key, claims, tempDirectory, bytes);
     }
 
-    /** The directory for temporary files, or null for the default. */
+    /** Returns the directory for temporary files, or null for the default. */
     public @Nullable Path tempDirectory() {
         return tempDirectory;
     }
 
-    /** The number of bytes that temporary files leave free. */
+    /** Returns the number of bytes that temporary files must leave free on their disk. */
     public long keptFree() {
         return keptFree;
     }
 
-    /** The first block to check. */
+    /** Returns the height of the first block to verify. */
     public long fromHeight() {
         return fromHeight;
     }
 
-    /** Whether entries and the index are skipped. */
+    /** Returns whether this is a quick verification, which skips the entries and the index. */
     public boolean quick() {
         return quick;
     }
 
-    /** The only table to check, or null for all. */
+    /** Returns the only table to verify, or null for all tables. */
     public @Nullable TableName table() {
         return table;
     }
 
-    /** The only key to check, or null for all. Returns a copy. */
+    /** Returns a copy of the only key to verify, or null for all keys. */
     public byte @Nullable [] key() {
         return key == null ? null : key.clone();
     }
 
-    /** Checkpoints from other sources that the ledger must match, in addition to those that the database remembers. */
+    /**
+     * Returns the external checkpoints that the ledger must match, in addition to those that the database itself
+     * stores.
+     */
     public List<RootClaim> claims() {
         return claims;
     }
 
-    /** Whether only one key is checked. */
+    /** Returns whether this scope is limited to a single key. */
     public boolean ofKey() {
         return key != null;
     }
 
-    /** Whether nothing is skipped. Only then does the result hold for the whole database. */
+    /** Returns whether this scope skips nothing. Only then does the result hold for the whole database. */
     public boolean isWhole() {
         return fromHeight == 0 && !quick && table == null;
     }
 
-    /** What is not checked, one phrase each; empty if everything is. */
+    /**
+     * Returns one phrase for each part of the database that this scope skips, for use in reports. The list is empty for
+     * a full verification.
+     */
     public List<String> notChecked() {
         List<String> parts = new ArrayList<>();
         if (fromHeight > 0) {
@@ -153,14 +165,19 @@ public final class VerifyScope {
         return parts;
     }
 
-    /** Whether an entry is checked. */
+    /**
+     * Returns whether an entry passes this scope's table and key filters. Its key is the {@code keyLength} bytes of
+     * {@code array} at {@code keyOffset}.
+     */
     public boolean covers(TableName entryTable, byte[] array, int keyOffset, int keyLength) {
         byte[] only = key;
         return (table == null || table.equals(entryTable))
                 && (only == null || Arrays.equals(only, 0, only.length, array, keyOffset, keyOffset + keyLength));
     }
 
-    /** Whether the entry of an index key is checked. */
+    /**
+     * Returns whether an {@linkplain TableName#indexKey(byte[]) index key} passes this scope's table and key filters.
+     */
     public boolean covers(byte[] indexKey) {
         byte[] only = key;
         TableName of = table;
@@ -170,13 +187,16 @@ public final class VerifyScope {
         return only == null ? of.isPrefixOf(indexKey, 0, indexKey.length) : Arrays.equals(of.indexKey(only), indexKey);
     }
 
-    /** The smallest index key that may be checked, or null if there is no bound. */
+    /** Returns the inclusive lower bound of the index keys in this scope, or null if it covers all tables. */
     public byte @Nullable [] firstIndexKey() {
         byte[] only = key;
         return table == null ? null : table.indexKey(only == null ? new byte[0] : only);
     }
 
-    /** The upper bound of the index keys that may be checked, or null if there is none. */
+    /**
+     * Returns an upper bound for the index keys in this scope, inclusive if the scope is a single key. Returns null if
+     * the scope covers all tables.
+     */
     public byte @Nullable [] lastIndexKey() {
         byte[] only = key;
         return table == null ? null : only == null ? table.indexKeyBehindAll() : table.indexKey(only);

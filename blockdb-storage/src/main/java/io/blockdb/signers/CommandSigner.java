@@ -21,33 +21,37 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a program that has one key. With the last argument {@code public-key} it prints that key. With {@code sign} it
- * reads a text and prints the signature.
+ * A signer that runs an external program, which holds a single Ed25519 key. With the last argument {@code public-key},
+ * the program prints the public key. With {@code sign}, it reads a message from standard input and prints the
+ * signature.
  *
- * <p>No message repeats the program's output or its configured arguments, because they may contain a PIN.
+ * <p>Error messages never include the program's output or its configured arguments, because those may contain a PIN.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class CommandSigner implements KeyHolder {
-    private static final int OUTPUT_MAX = 4096;
+    private static final int OUTPUT_BYTES_MAX = 4096;
     private static final int SIGNATURE_LENGTH = 64;
 
-    /** DER of SubjectPublicKeyInfo up to the key (RFC 8410). */
-    private static final byte[] PUBLIC_HEAD = HexFormat.of().parseHex("302a300506032b6570032100");
+    /** The DER prefix of an Ed25519 SubjectPublicKeyInfo, which the raw public key follows (RFC 8410). */
+    private static final byte[] PUBLIC_KEY_DER_PREFIX = HexFormat.of().parseHex("302a300506032b6570032100");
 
-    private final List<String> words;
+    private final List<String> commandLine;
     private final Duration timeout;
 
-    private CommandSigner(List<String> words, Duration timeout) {
-        this.words = words;
+    private CommandSigner(List<String> commandLine, Duration timeout) {
+        this.commandLine = commandLine;
         this.timeout = timeout;
     }
 
-    /** Null unless the line begins with an absolute path. Another path would depend on the working directory. */
+    /**
+     * Creates a signer from a space-separated command line. Returns null unless the program's path is absolute, because
+     * a relative one would depend on the working directory.
+     */
     static @Nullable CommandSigner of(String line, Duration timeout) {
-        List<String> words = List.of(line.strip().split(" +", -1));
+        List<String> commandLine = List.of(line.strip().split(" +", -1));
         try {
-            return Path.of(words.get(0)).isAbsolute() ? new CommandSigner(words, timeout) : null;
+            return Path.of(commandLine.get(0)).isAbsolute() ? new CommandSigner(commandLine, timeout) : null;
         } catch (InvalidPathException e) {
             return null;
         }
@@ -55,14 +59,16 @@ final class CommandSigner implements KeyHolder {
 
     @Override
     public List<byte[]> publicKeys() throws IOException {
-        int length = PUBLIC_HEAD.length + VerifierKey.PUBLIC_KEY_LENGTH;
+        int length = PUBLIC_KEY_DER_PREFIX.length + VerifierKey.PUBLIC_KEY_LENGTH;
         byte[] printed = run("public-key", new byte[0]);
         byte[] der = decoded(printed, length);
-        if (der == null || !Arrays.equals(der, 0, PUBLIC_HEAD.length, PUBLIC_HEAD, 0, PUBLIC_HEAD.length)) {
+        if (der == null
+                || !Arrays.equals(
+                        der, 0, PUBLIC_KEY_DER_PREFIX.length, PUBLIC_KEY_DER_PREFIX, 0, PUBLIC_KEY_DER_PREFIX.length)) {
             throw new IOException("'public-key' printed " + printed.length
                     + " bytes that are no Ed25519 public key; expected is one in PEM or DER");
         }
-        return List.of(Arrays.copyOfRange(der, PUBLIC_HEAD.length, length));
+        return List.of(Arrays.copyOfRange(der, PUBLIC_KEY_DER_PREFIX.length, length));
     }
 
     @Override
@@ -76,7 +82,10 @@ final class CommandSigner implements KeyHolder {
         return signature;
     }
 
-    /** The bytes of this length that were printed as they are, in base64 or in PEM. Null for anything else. */
+    /**
+     * Decodes program output that contains exactly {@code length} bytes in raw, base64 or PEM form. Returns null for
+     * any other output.
+     */
     private static byte @Nullable [] decoded(byte[] printed, int length) {
         if (printed.length == length) {
             return printed;
@@ -91,12 +100,12 @@ final class CommandSigner implements KeyHolder {
     }
 
     private byte[] run(String verb, byte[] input) throws IOException {
-        List<String> command = new ArrayList<>(words);
+        List<String> command = new ArrayList<>(commandLine);
         command.add(verb);
         Process process = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
-        // Pipes have no time limit, so another thread uses them.
+        // Pipe I/O has no timeout, so run it in a separate thread and wait for that with a timeout.
         CompletableFuture<byte[]> output = new CompletableFuture<>();
         Thread thread = new Thread(() -> exchange(process, verb, input, output), "blockdb-signer-command");
         thread.setDaemon(true);
@@ -121,17 +130,17 @@ final class CommandSigner implements KeyHolder {
 
     private static void exchange(Process process, String verb, byte[] input, CompletableFuture<byte[]> output) {
         try (InputStream out = process.getInputStream()) {
-            boolean taken = write(process, input);
-            byte[] printed = out.readNBytes(OUTPUT_MAX + 1);
-            if (printed.length > OUTPUT_MAX) {
-                throw new IOException("'" + verb + "' printed more than " + OUTPUT_MAX + " bytes");
+            boolean inputWritten = write(process, input);
+            byte[] printed = out.readNBytes(OUTPUT_BYTES_MAX + 1);
+            if (printed.length > OUTPUT_BYTES_MAX) {
+                throw new IOException("'" + verb + "' printed more than " + OUTPUT_BYTES_MAX + " bytes");
             }
             int code = process.waitFor();
             if (code != 0) {
                 throw new IOException(
                         "'" + verb + "' ended with exit code " + code + "; run it by hand to see its message");
             }
-            if (!taken) {
+            if (!inputWritten) {
                 throw new IOException("'" + verb + "' did not read the text from its standard input");
             }
             output.complete(printed);
@@ -140,7 +149,10 @@ final class CommandSigner implements KeyHolder {
         }
     }
 
-    /** Returns false if the program has closed its input. Its exit code then says more. */
+    /**
+     * Writes the input to the program, and closes its standard input. Returns false instead of throwing if the program
+     * closed the pipe first, because its exit code then gives a better error.
+     */
     private static boolean write(Process process, byte[] input) {
         try (OutputStream in = process.getOutputStream()) {
             in.write(input);
@@ -152,6 +164,6 @@ final class CommandSigner implements KeyHolder {
 
     @Override
     public String toString() {
-        return "command:" + words.get(0);
+        return "command:" + commandLine.get(0);
     }
 }

@@ -6,20 +6,20 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a signer from its address, which has one of two forms.
- *
+ * A factory for external signers, which keep the private key outside the database's process. Pass the result of
+ * {@link #at} to {@code Options.withSigner}. A signer's address has one of two forms:
  * <pre>
- *   vault:https://vault.example.com:8200/v1/transit/keys/NAME
- *   command:/absolute/path/of/program ARGUMENT…
+ *     vault:https://vault.example.com:8200/v1/transit/keys/NAME
+ *     command:/absolute/path/of/program ARGUMENT…
  * </pre>
  *
- * <p>Threading: immutable.
+ * <p>Threading: immutable and thread-safe.
  */
 public final class Signers {
-    /** The default time limit of one call. */
+    /** The default timeout for one call to a signer. */
     public static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    /** The forms of an address, for messages. */
+    /** A description of the valid address forms, for error messages. */
     public static final String FORMS =
             "vault:https://HOST:PORT/v1/MOUNT/keys/NAME (http only on this machine) or command:/ABSOLUTE/PATH";
 
@@ -32,12 +32,14 @@ public final class Signers {
     private final @Nullable Path vaultAuthorities;
 
     /**
-     * Takes the settings that all signers share.
+     * Creates a factory with the settings that all its signers share.
      *
-     * @param timeout time limit of one call
-     * @param vaultToken Vault's token, or the empty string
-     * @param vaultTokenFile file with the token, which is read for each call and overrides {@code vaultToken}; or null
-     * @param vaultAuthorities PEM file of the authorities that vouch for Vault's certificate; null for those of Java
+     * @param timeout the timeout for one call to a signer, at least 1 ms
+     * @param vaultToken the token for Vault, or an empty string
+     * @param vaultTokenFile a file that contains the token, is reread for each call, and overrides {@code vaultToken};
+     *     or null
+     * @param vaultAuthorities a PEM file with the CA certificates to trust for Vault; null for the JVM's default trust
+     *     store
      */
     public Signers(
             Duration timeout, String vaultToken, @Nullable Path vaultTokenFile, @Nullable Path vaultAuthorities) {
@@ -50,7 +52,7 @@ public final class Signers {
         this.vaultAuthorities = vaultAuthorities;
     }
 
-    /** Whether {@link #at} accepts an address. */
+    /** Returns whether a string is a well-formed signer address, which {@link #at} would accept. */
     public static boolean isAddress(String address) {
         try {
             KeyHolder unused = new Signers(TIMEOUT, "", null, null).at(address);
@@ -61,9 +63,11 @@ public final class Signers {
     }
 
     /**
-     * The signer at an address. Nothing is read, sent or run until it is used.
+     * Returns the signer for an address. No file is read, no request is sent and no program is run until the signer is
+     * used.
      *
-     * @throws IllegalArgumentException if the address has neither form
+     * @throws IllegalArgumentException if the address has neither of the two forms, or uses plain HTTP for a host other
+     *     than this machine
      */
     public KeyHolder at(String address) {
         KeyHolder signer = null;

@@ -28,13 +28,14 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests to Vault, limited in time and size. Redirects are not followed, so the token goes to one address only.
+ * Sends HTTP requests to Vault, with a timeout and a limit on the response size. Redirects are not followed, so the
+ * token is sent only to the configured address.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class VaultHttpClient {
-    /** A version of a key takes about 200 bytes. */
-    private static final int ANSWER_MAX = 1 << 20;
+    /** The maximum size of a response, in bytes. Each version of a key adds about 200 bytes to Vault's listing. */
+    private static final int RESPONSE_BYTES_MAX = 1 << 20;
 
     private static final int TOKEN_MAX = 8 << 10;
     private static final int QUOTED_MAX = 200;
@@ -44,7 +45,7 @@ final class VaultHttpClient {
     private final @Nullable Path tokenFile;
     private final @Nullable Path authorities;
 
-    /** Made at the first call. Guarded by this. */
+    /** The HTTP client, created on first use. Guarded by {@code this}. */
     private @Nullable HttpClient client;
 
     VaultHttpClient(Duration timeout, String token, @Nullable Path tokenFile, @Nullable Path authorities) {
@@ -55,9 +56,10 @@ final class VaultHttpClient {
     }
 
     /**
-     * Returns the values of the answer by their JSON pointers, such as {@code /data/type}.
+     * Sends a request, and returns the scalar values of the JSON response, keyed by JSON pointer, such as
+     * {@code /data/type}.
      *
-     * @param body JSON to post, or null to get
+     * @param body the JSON to send in a POST request, or null for a GET request
      */
     Map<String, String> call(URI uri, @Nullable String body) throws IOException {
         String secret = token();
@@ -69,12 +71,12 @@ final class VaultHttpClient {
             request.header("Content-Type", "application/json").POST(HttpRequest.BodyPublishers.ofString(body));
         }
         HttpResponse<byte @Nullable []> response = send(request.build());
-        byte[] answer = response.body();
-        if (answer == null) {
+        byte[] responseBody = response.body();
+        if (responseBody == null) {
             throw new IOException("the answer is larger than 1 MB");
         }
         int status = response.statusCode();
-        Map<String, String> values = values(answer);
+        Map<String, String> values = flatten(responseBody);
         if (status != 200) {
             throw new IOException("Vault answered " + status + quoted(values.getOrDefault("/errors/0", ""), secret)
                     + advice(status, secret));
@@ -85,10 +87,13 @@ final class VaultHttpClient {
         return values;
     }
 
-    /** An interrupt does not end the wait, because an interrupted thread still gets its proof. */
+    /**
+     * Sends a request, and waits for the response or the timeout. The wait is uninterruptible, because an interrupted
+     * thread must still be able to obtain its proof.
+     */
     private HttpResponse<byte @Nullable []> send(HttpRequest request) throws IOException {
         CompletableFuture<HttpResponse<byte @Nullable []>> sent =
-                client().sendAsync(request, head -> new LimitedBodySubscriber(ANSWER_MAX));
+                client().sendAsync(request, head -> new LimitedBodySubscriber(RESPONSE_BYTES_MAX));
         try {
             return sent.copy()
                     .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
@@ -96,11 +101,11 @@ final class VaultHttpClient {
         } catch (CompletionException e) {
             sent.cancel(true);
             Throwable cause = e.getCause() == null ? e : e.getCause();
-            throw new IOException(described(cause), cause);
+            throw new IOException(describeFailure(cause), cause);
         }
     }
 
-    private String described(Throwable failure) {
+    private String describeFailure(Throwable failure) {
         if (failure instanceof TimeoutException || failure instanceof HttpTimeoutException) {
             return "Vault did not answer within " + timeout.toMillis() + " ms";
         }
@@ -132,8 +137,11 @@ final class VaultHttpClient {
         };
     }
 
-    /** Empty if the text is no JSON. */
-    private static Map<String, String> values(byte[] json) {
+    /**
+     * Flattens JSON to a map from JSON pointer to scalar value. Returns an empty map if the input is not JSON, or
+     * exceeds the parsing limits.
+     */
+    private static Map<String, String> flatten(byte[] json) {
         JsonFactory factory = JsonFactory.builder()
                 .streamReadConstraints(
                         StreamReadConstraints.builder().maxNestingDepth(8).build())
@@ -155,7 +163,7 @@ final class VaultHttpClient {
         }
     }
 
-    /** The file is read each time, because Vault Agent replaces the token. */
+    /** Returns the Vault token. The token file is reread for each call, because Vault Agent rotates the token. */
     private String token() throws IOException {
         String text = token;
         if (tokenFile != null) {

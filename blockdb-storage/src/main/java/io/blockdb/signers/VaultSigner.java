@@ -16,10 +16,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key of Vault's transit engine. Each of its versions is a public key. A request for a signature names the version,
- * so a rotation inside Vault changes nothing until the ledger has the new key.
+ * A signer that uses an Ed25519 key in Vault's transit engine. Each version of the Vault key is a separate public key.
+ * Signing requests name the version explicitly, so rotating the key in Vault has no effect until the ledger adopts the
+ * new version.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class VaultSigner implements KeyHolder {
     private static final Pattern PATH = Pattern.compile("(/v1/.+)/keys/([^/]+)");
@@ -29,19 +30,22 @@ final class VaultSigner implements KeyHolder {
 
     private final URI key;
     private final URI sign;
-    private final VaultHttpClient calls;
+    private final VaultHttpClient client;
 
-    /** The public keys by version, as Vault last listed them. */
+    /** The public keys by version number, cached from Vault's last listing. */
     private volatile SortedMap<Integer, byte[]> versions = new TreeMap<>();
 
-    private VaultSigner(URI key, URI sign, VaultHttpClient calls) {
+    private VaultSigner(URI key, URI sign, VaultHttpClient client) {
         this.key = key;
         this.sign = sign;
-        this.calls = calls;
+        this.client = client;
     }
 
-    /** Null unless this is the URL of a transit key, and the token would not cross a network in the clear. */
-    static @Nullable VaultSigner at(String url, VaultHttpClient calls) {
+    /**
+     * Creates a signer for the URL of a transit key. Returns null if the URL has another form, or would send the token
+     * unencrypted to a host other than loopback.
+     */
+    static @Nullable VaultSigner at(String url, VaultHttpClient client) {
         URI key;
         try {
             key = new URI(url);
@@ -60,20 +64,20 @@ final class VaultSigner implements KeyHolder {
                         && LOOPBACK.matcher(key.getHost()).matches());
         Matcher path = PATH.matcher(key.getRawPath());
         return safe && path.matches()
-                ? new VaultSigner(key, key.resolve(path.group(1) + "/sign/" + path.group(2)), calls)
+                ? new VaultSigner(key, key.resolve(path.group(1) + "/sign/" + path.group(2)), client)
                 : null;
     }
 
     @Override
     public List<byte[]> publicKeys() throws IOException {
-        Map<String, String> answer = calls.call(key, null);
-        if (!"ed25519".equals(answer.get("/data/type")) || "true".equals(answer.get("/data/derived"))) {
+        Map<String, String> response = client.call(key, null);
+        if (!"ed25519".equals(response.get("/data/type")) || "true".equals(response.get("/data/derived"))) {
             throw new IOException("this is no plain Ed25519 key; create one with type=ed25519 and without derived");
         }
-        String oldest = answer.getOrDefault("/data/min_encryption_version", "0");
+        String oldest = response.getOrDefault("/data/min_encryption_version", "0");
         int first = NUMBER.matcher(oldest).matches() ? Integer.parseInt(oldest) : 0;
         SortedMap<Integer, byte[]> found = new TreeMap<>();
-        for (Map.Entry<String, String> field : answer.entrySet()) {
+        for (Map.Entry<String, String> field : response.entrySet()) {
             Matcher version = PUBLIC_KEY.matcher(field.getKey());
             if (version.matches() && Integer.parseInt(version.group(1)) >= first) {
                 found.put(Integer.parseInt(version.group(1)), decoded(field.getValue(), "a public key"));
@@ -100,15 +104,15 @@ final class VaultSigner implements KeyHolder {
         }
         String request =
                 "{\"input\":\"" + Base64.getEncoder().encodeToString(message) + "\",\"key_version\":" + version + "}";
-        String signature = calls.call(sign, request).getOrDefault("/data/signature", "");
-        String head = "vault:v" + version + ":";
-        if (!signature.startsWith(head)) {
+        String signature = client.call(sign, request).getOrDefault("/data/signature", "");
+        String prefix = "vault:v" + version + ":";
+        if (!signature.startsWith(prefix)) {
             throw new IOException("Vault's answer has no signature by version " + version + " of the key");
         }
-        return decoded(signature.substring(head.length()), "a signature");
+        return decoded(signature.substring(prefix.length()), "a signature");
     }
 
-    /** 0 if there is none. */
+    /** Returns the Vault version number of a public key according to the cached listing, or 0 if it is not listed. */
     private int versionOf(byte[] publicKey) {
         return versions.entrySet().stream()
                 .filter(version -> Arrays.equals(version.getValue(), publicKey))

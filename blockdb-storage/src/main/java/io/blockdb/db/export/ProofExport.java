@@ -23,38 +23,39 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * Writes the part of a ledger that a checkpoint covers to a file that can be checked offline.
- * docs/internals/proof-export.md describes the format; {@link ProofExportChecker} reads it. The file consists of lines
- * of JSON, whose fields have a fixed order.
+ * Writes a proof export: the blocks that a checkpoint covers, in a file that can be verified offline. The file is in
+ * JSON Lines format, with a fixed order of fields. docs/internals/proof-export.md specifies it, and
+ * {@link ProofExportChecker} verifies it.
  *
- * <p>Threading: one thread; others may write meanwhile.
+ * <p>Threading: not thread-safe. Other threads may write to the database in the meantime.
  */
 public final class ProofExport {
-    private final OpenLedger open;
+    private final OpenLedger openLedger;
     private final OutputStream out;
     private final CopyProgress progress;
     private final Base64.Encoder base64 = Base64.getEncoder();
 
-    public ProofExport(OpenLedger open, OutputStream out, CopyProgress progress) {
-        this.open = open;
+    public ProofExport(OpenLedger openLedger, OutputStream out, CopyProgress progress) {
+        this.openLedger = openLedger;
         this.out = out;
         this.progress = progress;
     }
 
     /**
-     * Writes everything that the checkpoint covers.
+     * Writes all blocks that the checkpoint covers, followed by the public keys that those blocks contain and the
+     * checkpoint itself.
      *
      * @return the number of entries written
      * @throws CannotSignException if a value was erased after the checkpoint was signed
-     * @throws CorruptionException if the ledger is damaged
+     * @throws CorruptionException if the ledger is corrupt
      */
     public long run(Checkpoint checkpoint, List<LedgerKey> keys) throws IOException {
-        LedgerPoint end = open.ledger().pointAt(checkpoint.treeSize());
-        line("{\"format\":\"" + ProofExportChecker.FORMAT + "\",\"version\":" + ProofExportChecker.VERSION
+        LedgerPoint end = openLedger.ledger().pointAt(checkpoint.treeSize());
+        writeLine("{\"format\":\"" + ProofExportChecker.FORMAT + "\",\"version\":" + ProofExportChecker.VERSION
                 + ",\"origin\":\"" + escaped(checkpoint.origin().toString()) + "\",\"blocks\":" + end.blocks()
                 + ",\"entries\":" + end.entries() + "}");
-        SequenceSet erased = erased(end.blocks());
-        try (LedgerCursor cursor = open.blocksFrom(0)) {
+        SequenceSet erased = erasedSequences(end.blocks());
+        try (LedgerCursor cursor = openLedger.blocksFrom(0)) {
             while (cursor.point().blocks() < end.blocks()) {
                 LedgerBlock block = cursor.next();
                 if (block == null) {
@@ -72,21 +73,21 @@ public final class ProofExport {
                         .append('"');
             }
         }
-        line("{\"keys\":[" + listed + "]}");
-        line("{\"checkpoint\":\"" + escaped(checkpoint.note()) + "\"}");
+        writeLine("{\"keys\":[" + listed + "]}");
+        writeLine("{\"checkpoint\":\"" + escaped(checkpoint.note()) + "\"}");
         return end.entries();
     }
 
     /**
-     * Sequences whose values are erased by an entry in the first {@code blocks} blocks, even if the values are still on
-     * the disk.
+     * Returns the sequences of the entries that an erasure in the first {@code blocks} blocks has erased, even if their
+     * values are still on disk.
      */
-    private SequenceSet erased(long blocks) throws IOException {
+    private SequenceSet erasedSequences(long blocks) throws IOException {
         SequenceSet erased = new SequenceSet();
         if (noneErased()) {
             return erased;
         }
-        try (LedgerCursor cursor = open.blocksFrom(0)) {
+        try (LedgerCursor cursor = openLedger.blocksFrom(0)) {
             while (cursor.point().blocks() < blocks) {
                 LedgerBlock block = cursor.next();
                 for (int i = 0; block != null && i < block.entryCount(); i++) {
@@ -105,15 +106,15 @@ public final class ProofExport {
 
     private boolean noneErased() throws IOException {
         try {
-            open.index().checkReadable();
-            return !open.index().hasEntries(SystemTables.ERASURES);
+            openLedger.index().checkReadable();
+            return !openLedger.index().hasEntries(SystemTables.ERASURES);
         } catch (IndexBehindException e) {
             return false;
         }
     }
 
     private void write(LedgerBlock block, SequenceSet erased, long checkpointSize) throws IOException {
-        line("{\"header\":\"" + base64.encodeToString(block.headerBytes()) + "\"}");
+        writeLine("{\"header\":\"" + base64.encodeToString(block.headerBytes()) + "\"}");
         for (int i = 0; i < block.entryCount(); i++) {
             long sequence = block.header().firstSequence() + i;
             String value = "null";
@@ -132,17 +133,19 @@ public final class ProofExport {
                 value = "\"" + base64.encodeToString(stored.value()) + "\"";
                 salt = "\"" + base64.encodeToString(stored.salt()) + "\"";
             }
-            line("{\"entry\":\"" + base64.encodeToString(block.leafBytes(i)) + "\",\"value\":" + value + ",\"salt\":"
-                    + salt + "}");
+            writeLine("{\"entry\":\"" + base64.encodeToString(block.leafBytes(i)) + "\",\"value\":" + value
+                    + ",\"salt\":" + salt + "}");
         }
     }
 
-    private void line(String text) throws IOException {
+    private void writeLine(String text) throws IOException {
         out.write(text.getBytes(StandardCharsets.UTF_8));
         out.write('\n');
     }
 
-    /** Escapes a text of printable characters and line feeds for JSON. */
+    /**
+     * Escapes a string for use inside a JSON string. The input must have no control characters other than line feeds.
+     */
     private static String escaped(String text) {
         return text.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
     }

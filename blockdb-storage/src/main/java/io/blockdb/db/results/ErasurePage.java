@@ -4,13 +4,12 @@ import io.blockdb.db.Erasure;
 import java.util.List;
 
 /**
- * A part of the list of erasures.
+ * One page of the list of erasures.
  *
- * @param erasures ordered by the sequence of the erased entry
- * @param next the erased sequence at which the next page begins, or -1 if there is none
+ * @param erasures the page's erasures, ordered by the sequence of the erased entry
+ * @param next the sequence of the erased entry at which the next page begins, or -1 if this is the last page
  */
 public record ErasurePage(List<Erasure> erasures, long next) {
-    /** Copies the list. */
     public ErasurePage {
         erasures = List.copyOf(erasures);
     }

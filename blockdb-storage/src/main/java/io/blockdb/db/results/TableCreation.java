@@ -7,16 +7,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The answer to creating a table. Its properties are called {@code keep}, {@code erase_after}, {@code proved} and
- * {@code require}.
+ * The result of a request to create a table, which may already have existed. The property names in it are {@code keep},
+ * {@code erase_after}, {@code proved} and {@code require}.
  *
- * @param commit what was written, or an earlier entry about the table if nothing was
- * @param created false if the table had been created before
- * @param applied the properties that this call has set
- * @param differences the table's own value of each property that is not as asked, sorted by name
+ * @param commit the batch that was written, or an earlier entry about the table if nothing was written
+ * @param created false if the table had already been created
+ * @param applied the names of the properties that this request set
+ * @param differences the table's actual value for each property that differs from the request, sorted by name
  */
 public record TableCreation(Commit commit, boolean created, List<String> applied, Map<String, String> differences) {
-    /** Copies the collections. */
     public TableCreation {
         applied = List.copyOf(applied);
         differences = Collections.unmodifiableMap(new TreeMap<>(differences));

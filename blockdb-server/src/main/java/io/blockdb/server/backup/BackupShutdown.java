@@ -133,6 +133,7 @@ final class BackupShutdown {
     }
 
     private void owe(List<Long> blocks) {
+        assert phase == Phase.RUNNING : "the owed blocks must not change once the shutdown has begun";
         List<Long> before = owed;
         owed = before.isEmpty()
                 ? blocks
@@ -233,6 +234,7 @@ final class BackupShutdown {
 
     synchronized void recordUploaded() {
         if (isUploadPending()) {
+            assert !owed.isEmpty() : "the final upload was confirmed before the owed blocks were known";
             phase = Phase.CLEANING_UP;
             failures = 0;
             deadlineNanos = clock.nanos() + RETRY_TIMEOUT.toNanos();

@@ -169,6 +169,7 @@ final class BackupUploader {
     }
 
     private StepResult upload(ContinuousBackup writer, long begin) throws IOException {
+        assert leads && cutsOfReplicas == null : "only the leader uploads regularly, and it reads through the cluster";
         writer.watch();
         compared = true;
         state.recordUpload();

@@ -135,6 +135,7 @@ final class LateStartCheck {
         backupMissing = found == Plain.ABSENT && decision.action() == BackupDecision.Action.RETRY;
         switch (decision.action()) {
             case PROCEED -> {
+                assert !(found instanceof Different) : "uploads must not proceed to a backup with other blocks";
                 if (found == Plain.MATCHING) {
                     state.recordMatch();
                 }

@@ -663,6 +663,7 @@ public final class BucketObjects {
     }
 
     private void store(String name, byte[] object, @Nullable Instant lockedUntil) throws IOException {
+        assert lockedUntil == null || !name.startsWith(VALUES) : "a lock would prevent erasing " + name;
         if (!bucket.put(name, object, lockedUntil)) {
             throw new IOException("another server has written " + url() + "/" + name + " first");
         }

@@ -222,6 +222,7 @@ public final class BucketWriter {
     }
 
     private void writeStep(Slice slice) throws IOException {
+        assert Thread.holdsLock(this) : "the upload and maintenance threads must not write steps concurrently";
         Step step = new Step(nextStepNumber, slice.blocks(), slice.bytes());
         try {
             objects.put(
@@ -260,6 +261,7 @@ public final class BucketWriter {
      * the same content.
      */
     private void writePoint() throws IOException {
+        assert Thread.holdsLock(this) : "the upload and maintenance threads must not write points concurrently";
         Point before = newestPoint;
         if (erasuresLeft == 0) {
             erasedSteps = nextStepNumber;
@@ -366,6 +368,7 @@ public final class BucketWriter {
      *     until a later batch is complete
      */
     synchronized void finish(ErasureBatch done, boolean complete) throws IOException {
+        assert done.shards().stream().allMatch(SequenceSet::isEmpty) : "the batch has unprocessed erasures";
         if (done.equals(batch) && !complete) {
             batch = null;
             postponedErasures = done.size;
@@ -436,6 +439,10 @@ public final class BucketWriter {
                 throw new IOException("values are erased faster than a restore point can be written");
             }
         }
+        assert newestPoint != null
+                        && newestPoint.steps() >= nextStepNumber
+                        && newestPoint.version() >= BucketFormat.PACKED
+                : "a pack file needs a restore point that covers all steps, in the format with pack files";
     }
 
     void allowShortLocks() {

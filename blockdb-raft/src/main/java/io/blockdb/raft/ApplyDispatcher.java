@@ -12,7 +12,10 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Passes on what became of each entry of the log to the parts of a member that wait for it. */
+/**
+ * Forwards the state machine's events, such as the outcome of each applied Raft entry, to the components of the replica
+ * that wait for them.
+ */
 record ApplyDispatcher(
         Proposer proposer,
         ProposalMerger merger,

@@ -36,38 +36,46 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Exchanges reports with other servers of this ledger, and carries out what the {@link GenerationArbiter} decides. It
- * also keeps the {@link MemberList} current. Shard 0 stands for the whole server.
+ * Detects split brain between generations. A generation is one cluster formed from a ledger, and
+ * {@code cluster recover} forms a new one. This class exchanges {@link GenerationReport}s with the other servers that
+ * hold the ledger, and pauses or halts this server as the {@link GenerationArbiter} decides. It also keeps the
+ * {@link MemberList} file current. The Raft group of shard 0 represents the whole server.
  *
- * <p>Threading: any thread. Only {@link #tick}, {@link #watch}, {@link #recordMembers} and {@link #close} write files.
+ * <p>Threading: thread-safe. Only {@link #tick}, {@link #watch}, {@link #recordMembers} and {@link #close} write files.
  */
 final class GenerationMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(GenerationMonitor.class);
 
-    /** A generation that has been silent for this long is neither compared nor reported. */
-    private static final long SILENT_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** How long after its last report another generation is still compared with this one, and named in warnings. */
+    private static final long CONTACT_EXPIRY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** A cluster whose ledger has not changed for this long may have been replaced. */
-    private static final long ABSENCE_MILLIS = TimeUnit.MINUTES.toMillis(10);
+    /**
+     * How long a cluster may go without a new block before a starting member suspects that a recovery has replaced the
+     * cluster.
+     */
+    private static final long LONG_IDLE_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
-    /** The successor may have addresses that this server does not know. It calls within so many ticks. */
+    /**
+     * How many one-second ticks a member of a long-idle cluster waits after startup before it serves. A newer
+     * generation may run at addresses that this server does not know, and contacts this server within that time.
+     */
     static final int LISTEN_TICKS = 4;
 
-    /** The replica of shard 0 attempts it once a second. */
+    /** The background task that exchanges and enforces the reports. The replica of shard 0 runs it once a second. */
     final Duty duty = new Duty("generations", "looking for other clusters with this ledger", this::tick)
             .retryAfter(Duration.ofSeconds(1), Duration.ofSeconds(1));
 
     private final RaftHost host;
     private final Object storing = new Object();
-    private final Object comparing = new Object();
+    private final Object compareLock = new Object();
 
     /**
-     * The addresses of the members of earlier generations. They may come back at any time, so {@code raft/MEMBERS}
-     * keeps them.
+     * The Raft addresses of the members of earlier generations. Those servers may return at any time, so the addresses
+     * are persisted in {@code raft/MEMBERS}.
      */
-    private final Set<String> former = new ConcurrentSkipListSet<>();
+    private final Set<String> formerAddresses = new ConcurrentSkipListSet<>();
 
-    /** The last report of each other generation. */
+    /** The most recent contact with each other generation, keyed by generation. */
     private final Map<Long, Contact> contacts = new ConcurrentHashMap<>();
 
     private volatile @Nullable GenerationArbiter arbiter;
@@ -75,10 +83,10 @@ final class GenerationMonitor {
     private final AtomicLong ticks = new AtomicLong();
 
     @GuardedBy("storing")
-    private @Nullable MemberList listed;
+    private @Nullable MemberList storedMemberList;
 
-    // Only tick uses these.
-    private final Set<Integer> compared = new HashSet<>();
+    // Confined to tick(): the shards whose fork has been located, and the rival whose verdict was last enforced.
+    private final Set<Integer> forkLocatedShards = new HashSet<>();
     private @Nullable Rival enforced;
 
     private record Contact(long generation, String address, long clockOffsetMillis, long nanos) {}
@@ -87,27 +95,30 @@ final class GenerationMonitor {
         this.host = host;
     }
 
-    /** Reads what this server remembers. Called when its replicas are open, and before Raft starts. */
+    /**
+     * Loads the persisted verdicts and the former members' addresses. Called after the replicas are opened and before
+     * Raft starts.
+     */
     void load() throws IOException {
         stored = GenerationFile.read(host.files.disk, host.files.directory);
-        former.addAll(FormerCluster.addresses(host.files.disk, host.files.directory));
+        formerAddresses.addAll(FormerCluster.addresses(host.files.disk, host.files.directory));
     }
 
-    private RaftMember first() {
+    private RaftMember shardZero() {
         return Objects.requireNonNull(host.member(0));
     }
 
     private String ledgerId() {
-        return String.valueOf(first().openDatabase().engine().ledgerId());
+        return String.valueOf(shardZero().openDatabase().engine().ledgerId());
     }
 
-    private long date() {
+    private long nowMillis() {
         return host.config.clock().micros() / 1000;
     }
 
-    /** Null while this server belongs to no cluster. */
+    /** Returns the arbiter for this server's current generation, or null while the server belongs to no cluster. */
     private @Nullable GenerationArbiter arbiter() {
-        RaftGroupId id = first().group().id();
+        RaftGroupId id = shardZero().group().id();
         return id == null ? null : arbiterOf(Generation.of(id.getUuid()));
     }
 
@@ -121,27 +132,33 @@ final class GenerationMonitor {
         return current;
     }
 
-    private @Nullable Rival obstacle() {
+    private @Nullable Rival blockingRival() {
         GenerationArbiter current = arbiter;
         return current == null ? null : current.obstacle();
     }
 
-    /** As {@link RaftMember#generation}. */
+    /** Returns the generation of this server's cluster, or 0 while the server belongs to none. */
     long generation() {
-        RaftGroupId id = first().group().id();
+        RaftGroupId id = shardZero().group().id();
         return id == null ? 0 : Generation.of(id.getUuid());
     }
 
-    /** Why no replica of this server may serve; empty if they may. */
+    /**
+     * Returns why a verdict against this generation forbids all replicas of this server to serve, or an empty string if
+     * they may serve.
+     */
     String pauseReason() {
-        Rival rival = obstacle();
+        Rival rival = blockingRival();
         return rival == null ? "" : rival.reason(generation());
     }
 
-    /** Names another generation that answers, while nothing is decided; else empty. */
+    /**
+     * Returns a warning if another generation of this ledger responds and no verdict has been reached yet, and
+     * otherwise an empty string.
+     */
     String warning() {
         return pending().stream()
-                .filter(contact -> obstacle() == null)
+                .filter(contact -> blockingRival() == null)
                 .map(contact -> GenerationReport.introduce(contact.address())
                         + "Nothing is decided until a majority of each answers. If that member is left over, stop it")
                 .findFirst()
@@ -154,86 +171,94 @@ final class GenerationMonitor {
                 .filter(contact -> current != null
                         && contact.generation() != current.generation()
                         && current.verdict(contact.generation()).isPending()
-                        && System.nanoTime() - contact.nanos() < SILENT_NANOS)
+                        && System.nanoTime() - contact.nanos() < CONTACT_EXPIRY_NANOS)
                 .toList();
     }
 
-    /** The generation to which this one has lost; -1 for none. */
+    /** Returns the generation to which this server's generation has permanently lost, or -1 if there is none. */
     long supersededBy() {
-        Rival rival = obstacle();
+        Rival rival = blockingRival();
         return rival != null && rival.verdict().isDefeat() ? rival.generation() : -1;
     }
 
-    /** Keeps asking the members of a former generation, also after a restart. */
+    /**
+     * Persists the Raft addresses of a former generation's members, so that this server keeps polling them, even after
+     * a restart.
+     */
     void watch(Collection<String> addresses) throws IOException {
         synchronized (storing) {
-            if (!former.containsAll(addresses)) {
-                List<String> all = Stream.concat(former.stream(), addresses.stream())
+            if (!formerAddresses.containsAll(addresses)) {
+                List<String> all = Stream.concat(formerAddresses.stream(), addresses.stream())
                         .distinct()
                         .toList();
                 new MemberList(ledgerId(), all).write(host.files.disk, host.files.directory);
-                former.addAll(addresses);
+                formerAddresses.addAll(addresses);
             }
         }
     }
 
-    /** Takes note of any server's answer. That is all that release 0.1 tells of its generation. */
+    /**
+     * Registers a server's generation from its {@link MemberInfo}, if that generation is newer than this server's.
+     * Release 0.1 sends no {@link GenerationReport}, so this is the only way to detect its generation.
+     */
     void recordPeer(MemberInfo server) {
         GenerationArbiter current = server.ledgerId().equals(ledgerId()) ? arbiter() : null;
         long generation = Generation.of(server.group());
         if (current != null && generation > current.generation()) {
             Long agreed = server.server().agreedTime();
             long now = (agreed == null ? server.time() : agreed) / 1000;
-            hear(current, new GenerationReport(generation, server.raftAddress(), now, 0, List.of()));
+            recordReport(current, new GenerationReport(generation, server.raftAddress(), now, 0, List.of()));
         }
     }
 
-    /** Takes the report of another server, and answers with the own one. */
+    /** Processes another server's generation report, and returns this server's report. */
     GenerationReport meet(GenerationReport other) {
         GenerationArbiter current = arbiter();
         if (current == null) {
-            return new GenerationReport(-1, host.config.raftAddress(), date(), 0, List.of());
+            return new GenerationReport(-1, host.config.raftAddress(), nowMillis(), 0, List.of());
         }
-        hear(current, other);
-        return current.report(date());
+        recordReport(current, other);
+        return current.report(nowMillis());
     }
 
-    private void hear(GenerationArbiter current, GenerationReport other) {
+    private void recordReport(GenerationArbiter current, GenerationReport other) {
         current.hear(other);
         if (other.generation() >= 0 && other.generation() != current.generation()) {
             contacts.put(
                     other.generation(),
-                    new Contact(other.generation(), other.address(), other.now() - date(), System.nanoTime()));
+                    new Contact(other.generation(), other.address(), other.now() - nowMillis(), System.nanoTime()));
         }
     }
 
-    /** Exchanges reports with all addresses that this server knows. Takes up to a second. */
+    /** Exchanges generation reports with every known address, in parallel. Blocks for up to a second. */
     private void exchange(GenerationArbiter current) {
-        GenerationReport own = current.report(date());
+        GenerationReport own = current.report(nowMillis());
         Stream.of(
-                        first().lifecycle.others().stream(),
-                        former.stream(),
+                        shardZero().lifecycle.others().stream(),
+                        formerAddresses.stream(),
                         own.rivals().stream().map(Rival::address),
                         pending().stream().map(Contact::address))
                 .flatMap(addresses -> addresses)
                 .distinct()
                 .map(address -> MemberService.meet(host.channels.toAnyCluster(address), own, MemberCalls.ANSWER_MILLIS)
-                        .thenAccept(report -> hear(current, report))
+                        .thenAccept(report -> recordReport(current, report))
                         .exceptionally(silentOrOlderRelease -> null))
                 .toList()
                 .forEach(CompletableFuture::join);
     }
 
     /**
-     * Returns a newer generation that has a majority and could not be compared, with the reason; else an empty text.
+     * Compares this generation's ledgers with those of each undecided generation, and passes the results to the
+     * arbiter. Returns a reason to wait if a newer generation has a quorum but could not be compared, and otherwise an
+     * empty string.
      */
     private String compare(GenerationArbiter current) {
         String unsettled = "";
-        synchronized (comparing) {
+        synchronized (compareLock) {
             for (Contact other : pending()) {
                 MemberList known = new MemberList(ledgerId(), List.of(host.config.raftAddress(), other.address()));
                 try {
-                    new GenerationSurvey(host, known, current.report(date()), other.generation())
+                    new GenerationSurvey(host, known, current.report(nowMillis()), other.generation())
                             .inform(current, other.clockOffsetMillis());
                 } catch (IOException e) {
                     LOG.debug("the generations are compared later", e);
@@ -248,9 +273,9 @@ final class GenerationMonitor {
     }
 
     /**
-     * Looks for other generations before a replica begins to serve.
+     * Checks that no other generation has replaced this cluster. Called before a replica begins to serve.
      *
-     * @throws IOException if it must not serve now
+     * @throws IOException if the replica must not serve yet
      */
     void requireNotReplaced() throws IOException {
         GenerationArbiter current = arbiter();
@@ -258,12 +283,12 @@ final class GenerationMonitor {
             return;
         }
         long active = Math.max(current.generation(), host.state().newestBlock() / 1000);
-        if (date() - active > ABSENCE_MILLIS && ticks.get() <= LISTEN_TICKS) {
+        if (nowMillis() - active > LONG_IDLE_MILLIS && ticks.get() <= LISTEN_TICKS) {
             throw new IOException("waiting to hear whether another cluster has replaced this one");
         }
         exchange(current);
-        String unsettled = obstacle() == null ? compare(current) : "";
-        if (obstacle() != null || !unsettled.isEmpty()) {
+        String unsettled = blockingRival() == null ? compare(current) : "";
+        if (blockingRival() != null || !unsettled.isEmpty()) {
             throw new IOException(unsettled.isEmpty() ? pauseReason() : unsettled);
         }
     }
@@ -273,19 +298,19 @@ final class GenerationMonitor {
         GenerationArbiter current = arbiter();
         if (current != null) {
             exchange(current);
-            if (first().isLeader()) {
+            if (shardZero().isLeader()) {
                 compare(current);
             }
         }
         store();
-        enforce(obstacle());
-        if (first().lifecycle.serves()) {
+        enforce(blockingRival());
+        if (shardZero().lifecycle.serves()) {
             listMembers();
         }
         return StepResult.DONE;
     }
 
-    /** Records what this server has heard since the last tick. */
+    /** Persists the verdicts that this server has received since the last tick. */
     void close() {
         try {
             store();
@@ -298,7 +323,7 @@ final class GenerationMonitor {
         synchronized (storing) {
             GenerationArbiter current = arbiter;
             List<Rival> rivals =
-                    current == null ? List.of() : current.report(date()).rivals();
+                    current == null ? List.of() : current.report(nowMillis()).rivals();
             if (current != null && !rivals.equals(stored.rivals())) {
                 GenerationFile now = new GenerationFile(current.generation(), rivals);
                 now.write(host.files.disk, host.files.directory);
@@ -309,7 +334,7 @@ final class GenerationMonitor {
 
     private void enforce(@Nullable Rival rival) throws IOException {
         if (!Objects.equals(rival, enforced)) {
-            compared.clear();
+            forkLocatedShards.clear();
             if (rival == null) {
                 LOG.info("this cluster goes on, and the other one with its ledger stops");
                 for (RaftMember member : host.members()) {
@@ -327,7 +352,7 @@ final class GenerationMonitor {
             }
             enforced = rival;
         }
-        if (rival != null && compared.size() < host.members().size()) {
+        if (rival != null && forkLocatedShards.size() < host.members().size()) {
             try {
                 locateForks(rival);
             } catch (IOException e) {
@@ -336,19 +361,21 @@ final class GenerationMonitor {
         }
     }
 
-    /** Compares each replica with the leader of its shard in the other generation. */
+    /**
+     * Finds and records the block at which each local replica forks from its shard's leader in the rival generation.
+     */
     private void locateForks(Rival rival) throws IOException {
         for (MemberInfo server :
                 FormerCluster.ask(host.calls, new MemberList(ledgerId(), List.of(rival.address())), List.of())) {
             for (RaftMember member : host.members()) {
                 int shard = member.group().shard();
-                if (Generation.of(server.group()) == rival.generation() && !compared.contains(shard)) {
+                if (Generation.of(server.group()) == rival.generation() && !forkLocatedShards.contains(shard)) {
                     MemberInfo replica = MemberService.infoIfHeld(
                             new MemberChannels(host.channels, shard).to(server.raftAddress()),
                             MemberCalls.ANSWER_MILLIS);
                     if (replica != null && replica.leads()) {
                         host.recordFork(shard, replica);
-                        compared.add(shard);
+                        forkLocatedShards.add(shard);
                     }
                 }
             }
@@ -356,8 +383,9 @@ final class GenerationMonitor {
     }
 
     /**
-     * Called before this server serves. If it were killed without the list and then recovered, it would never call the
-     * other members. A full disk must not keep it from serving reads, so the duty tries again and reports that.
+     * Writes the members' addresses to the {@link MemberList} file before this server serves. A server that was killed
+     * without that file and then recovered would never contact its former peers. A failure is ignored here, because a
+     * full disk must not prevent reads; the background task retries and reports it.
      */
     void recordMembers() {
         try {
@@ -369,14 +397,14 @@ final class GenerationMonitor {
 
     private void listMembers() throws IOException {
         synchronized (storing) {
-            List<String> addresses = first().group().peers().stream()
+            List<String> addresses = shardZero().group().peers().stream()
                     .map(RaftPeer::getAddress)
                     .sorted()
                     .toList();
             MemberList now = new MemberList(ledgerId(), addresses);
-            if (!addresses.isEmpty() && !now.equals(listed)) {
+            if (!addresses.isEmpty() && !now.equals(storedMemberList)) {
                 now.write(host.files.disk, host.config.directory());
-                listed = now;
+                storedMemberList = now;
             }
         }
     }

@@ -25,30 +25,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One comparison of this server's generation with another one. In each shard it reads the ledgers of the two leaders. A
- * leader counts only after a majority has confirmed it, because then it has every write that its side has acknowledged.
+ * Compares this server's generation with another generation of the same ledger, by reading the ledgers of both leaders
+ * in each shard. A leader is used only after a quorum has confirmed its leadership, because it then has every write
+ * that its side has acknowledged.
  *
- * <p>Threading: one thread. It waits for other servers.
+ * <p>Threading: not thread-safe. The methods block on calls to other servers.
  */
 final class GenerationSurvey {
     private static final Logger LOG = LoggerFactory.getLogger(GenerationSurvey.class);
-    private static final long ANSWER_MILLIS = 5_000;
+    private static final long RPC_TIMEOUT_MILLIS = 5_000;
 
     private final RaftHost host;
     private final GenerationReport own;
     private final long other;
     private final List<MemberInfo> servers;
 
-    /** A confirmed leader of a shard, with the length of its ledger at that moment. */
+    /**
+     * A shard's leader whose leadership a quorum has confirmed, with its block count at the time of the confirmation.
+     */
     private record Leader(Channel channel, RaftGroupId group, long blocks) {
         Hash hashOf(long height) throws IOException {
-            return Task.await(MemberService.state(channel, height + 1, ANSWER_MILLIS))
+            return Task.await(MemberService.state(channel, height + 1, RPC_TIMEOUT_MILLIS))
                     .lastHash();
         }
 
-        /** The height of the first block with at least this time. */
+        /**
+         * Returns the height of the first block whose timestamp is at least {@code millis} since the epoch, or the
+         * block count if there is none.
+         */
         long heightAt(long millis) throws IOException {
-            return first(blocks, height -> {
+            return firstHeightWhere(blocks, height -> {
                 LedgerBlock block = BlockTransfer.find(channel, height, any -> true);
                 return block == null || block.header().timestamp() >= TimeUnit.MILLISECONDS.toMicros(millis);
             });
@@ -73,7 +79,11 @@ final class GenerationSurvey {
         boolean holdsAt(long height) throws IOException;
     }
 
-    /** @param known the addresses of a server of each side */
+    /**
+     * Creates a survey, and queries the servers of both generations.
+     *
+     * @param known the Raft address of one server in each generation
+     */
     GenerationSurvey(RaftHost host, MemberList known, GenerationReport own, long other) {
         this.host = host;
         this.own = own;
@@ -82,51 +92,56 @@ final class GenerationSurvey {
     }
 
     /**
-     * Gives the arbiter what the ledgers hold. Does nothing unless a majority of the other generation answers.
+     * Determines which generations have client writes after their fork, and passes the result to the arbiter. Does
+     * nothing unless a majority of the other generation responds.
      *
-     * @param clockOffsetMillis how far the other generation's time is from this one's
-     * @throws IOException if a side has no leader yet, or a ledger cannot be read
+     * @param clockOffsetMillis how far the other generation's time is ahead of this generation's; negative if it is
+     *     behind
+     * @throws IOException if shard 0 of either generation has no leader yet, or a ledger cannot be read
      */
     void inform(GenerationArbiter arbiter, long clockOffsetMillis) throws IOException {
         List<MemberInfo> theirs = serversOf(other);
         if (theirs.stream().map(MemberInfo::names).noneMatch(all -> !all.isEmpty() && 2 * theirs.size() > all.size())) {
             return;
         }
-        long newer = Math.max(own.generation(), other); // It is also the time of the recovery.
-        // A write counts as one from before the recovery only if no difference of the clocks can explain its time.
-        long doubt =
+        long newer = Math.max(own.generation(), other); // A generation is also its time of forming, in ms.
+        // A write counts as older than the recovery only if clock skew cannot explain its timestamp.
+        long skewMarginMillis =
                 Math.abs(clockOffsetMillis) + host.config.times().maxClockSkew().toMillis();
         FoundWrites ofOlder = FoundWrites.NONE;
         FoundWrites ofNewer = FoundWrites.NONE;
         FoundWrites inherited = FoundWrites.NONE;
-        boolean olderWentOn = false;
+        boolean olderHasWritesAfterFork = false;
         for (int shard = 0; shard < host.settings.shards(); shard++) {
-            Leader before = leader(Math.min(own.generation(), other), shard);
-            Leader after = leader(newer, shard);
-            if (before != null && after != null) {
-                long fork = first(
-                        Math.min(before.blocks(), after.blocks()),
-                        height -> !before.hashOf(height).equals(after.hashOf(height)));
-                long since = before.heightAt(newer - doubt);
-                ofOlder = ofOlder.and(before.writesFrom(Math.max(fork, since)));
-                ofNewer = ofNewer.and(after.writesFrom(
-                        fork, block -> RaftPositions.termIndex(before.group(), block.position()) == null));
-                inherited = inherited.and(after.writesFrom(fork));
-                olderWentOn |= before.writesFrom(fork) == FoundWrites.SOME;
+            Leader olderLeader = leader(Math.min(own.generation(), other), shard);
+            Leader newerLeader = leader(newer, shard);
+            if (olderLeader != null && newerLeader != null) {
+                long fork = firstHeightWhere(
+                        Math.min(olderLeader.blocks(), newerLeader.blocks()),
+                        height -> !olderLeader.hashOf(height).equals(newerLeader.hashOf(height)));
+                long since = olderLeader.heightAt(newer - skewMarginMillis);
+                ofOlder = ofOlder.and(olderLeader.writesFrom(Math.max(fork, since)));
+                ofNewer = ofNewer.and(newerLeader.writesFrom(
+                        fork, block -> RaftPositions.termIndex(olderLeader.group(), block.position()) == null));
+                inherited = inherited.and(newerLeader.writesFrom(fork));
+                olderHasWritesAfterFork |= olderLeader.writesFrom(fork) == FoundWrites.SOME;
             } else if (shard == 0) {
                 throw new IOException("one of them has no leader now");
             } else {
                 ofOlder = ofOlder.and(FoundWrites.UNKNOWN);
                 ofNewer = ofNewer.and(FoundWrites.UNKNOWN)
-                        .and(after == null ? FoundWrites.UNKNOWN : after.writesFrom(after.heightAt(newer)));
+                        .and(
+                                newerLeader == null
+                                        ? FoundWrites.UNKNOWN
+                                        : newerLeader.writesFrom(newerLeader.heightAt(newer)));
             }
         }
-        // A recovery also applies proposals that were never committed. They do not count against a cluster that went on
-        // without them.
+        // A recovery also applies proposals that the old cluster never committed. Those count as writes of the newer
+        // generation only if the older one has no writes after the fork.
         arbiter.judge(
                 other,
                 ofOlder,
-                olderWentOn ? ofNewer : ofNewer.and(inherited),
+                olderHasWritesAfterFork ? ofNewer : ofNewer.and(inherited),
                 !own.verdict(other).serves());
     }
 
@@ -136,22 +151,22 @@ final class GenerationSurvey {
                 .toList();
     }
 
-    /** Null if no majority confirms one. */
+    /** Returns the leader of a shard in a generation, or null if no quorum confirms a leader. */
     private @Nullable Leader leader(long generation, int shard) {
         MemberChannels channels = new MemberChannels(host.channels, shard);
         for (MemberInfo server : serversOf(generation)) {
             try {
-                MemberInfo replica = MemberService.infoIfHeld(channels.to(server.raftAddress()), ANSWER_MILLIS);
+                MemberInfo replica = MemberService.infoIfHeld(channels.to(server.raftAddress()), RPC_TIMEOUT_MILLIS);
                 if (replica != null && replica.leads()) {
-                    if (generation == own.generation()) { // If this member has paused, that one now does too.
+                    if (generation == own.generation()) { // If this member has paused, its leader must too.
                         Task.await(MemberService.meet(
-                                host.channels.toAnyCluster(server.raftAddress()), own, ANSWER_MILLIS));
+                                host.channels.toAnyCluster(server.raftAddress()), own, RPC_TIMEOUT_MILLIS));
                     }
                     Channel channel = channels.toAnyCluster(server.raftAddress());
                     return new Leader(
                             channel,
                             RaftGroupId.valueOf(replica.group()),
-                            MemberService.confirm(channel, ANSWER_MILLIS).blocks());
+                            MemberService.confirm(channel, RPC_TIMEOUT_MILLIS).blocks());
                 }
             } catch (IOException e) {
                 LOG.debug("{} is no confirmed leader of shard {}", server.nodeId(), shard, e);
@@ -160,8 +175,11 @@ final class GenerationSurvey {
         return null;
     }
 
-    /** The lowest height from which on a test holds, by bisection; {@code blocks} if there is none. */
-    private static long first(long blocks, HeightTest test) throws IOException {
+    /**
+     * Returns the lowest height at which a monotonic test holds, by binary search, or {@code blocks} if the test holds
+     * nowhere.
+     */
+    private static long firstHeightWhere(long blocks, HeightTest test) throws IOException {
         long low = 0;
         for (long high = blocks; low < high; ) {
             long middle = (low + high) / 2;

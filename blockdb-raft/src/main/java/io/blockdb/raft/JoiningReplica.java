@@ -22,14 +22,17 @@ import java.util.concurrent.ExecutionException;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.jspecify.annotations.Nullable;
 
-/** What a replica does with its ledger at each step of its way into a group. */
+/**
+ * Performs the ledger operations that {@link LifecycleRunner} needs while a replica forms, joins or recovers a Raft
+ * group: replaying a former Raft log, copying blocks and catching up.
+ */
 final class JoiningReplica implements LifecycleRunner.Replica {
     private final RaftMember replica;
     private final RaftMember.LedgerInitializer initializer;
     private final RaftHost host;
     private final int shard;
 
-    /** Null unless the cluster is being recovered. */
+    /** This replica's Raft log from before {@code cluster recover}; null unless a recovery is in progress. */
     private volatile @Nullable FormerLog formerLog;
 
     JoiningReplica(RaftMember replica, RaftMember.LedgerInitializer initializer) throws IOException {
@@ -50,7 +53,7 @@ final class JoiningReplica implements LifecycleRunner.Replica {
         }
     }
 
-    /** Where the log from before a recovery ends; null if there is none. */
+    /** Returns the end of this replica's Raft log from before a recovery, or null if there is no such log. */
     FormerLog.@Nullable End formerEnd() {
         FormerLog log = formerLog;
         return log == null ? null : log.end();
@@ -77,7 +80,10 @@ final class JoiningReplica implements LifecycleRunner.Replica {
         recordLoss();
     }
 
-    /** As {@link MemberBreaks#beforeForming}. */
+    /**
+     * Stores a recording gap if this replica is about to form a group in a recovery that may have lost acknowledged
+     * writes. See {@link MemberBreaks#beforeForming}.
+     */
     void recordLoss() throws IOException {
         host.breaks.beforeForming(replica, formerLog);
     }
@@ -87,7 +93,10 @@ final class JoiningReplica implements LifecycleRunner.Replica {
         initializer.assist();
     }
 
-    /** Later than the generation that made the newest block, and than the one that is recovered. */
+    /**
+     * Returns the generation for a new cluster: a time in milliseconds since the epoch that is later than the clock,
+     * the newest block and the generation being recovered.
+     */
     @Override
     public long nextGeneration() {
         LedgerPoint head = replica.engine().head();
@@ -119,19 +128,20 @@ final class JoiningReplica implements LifecycleRunner.Replica {
     @Override
     public AppliedPoint copy(MemberInfo member, Set<String> others) throws IOException {
         Engine ledger = replica.engine();
-        long speed = host.settings.moveBytesPerSecond();
+        long bytesPerSecond = host.settings.moveBytesPerSecond();
         try {
             inheritPacking(ledger, member.leader());
-            // A follower spares the leader most of the work. But only the leader surely has every block and erasure.
+            // Copying from a follower first offloads the leader. Only the leader is sure to have every block and
+            // erasure.
             if (!member.leads() && BlockTransfer.blocks(ledger) < member.blocks()) {
-                BlockTransfer.fetch(replica.channels, member.raftAddress(), others, ledger, speed);
+                BlockTransfer.fetch(replica.channels, member.raftAddress(), others, ledger, bytesPerSecond);
             }
-            AppliedPoint point = BlockTransfer.fetch(replica.channels, member.leader(), others, ledger, speed);
+            AppliedPoint point = BlockTransfer.fetch(replica.channels, member.leader(), others, ledger, bytesPerSecond);
             if (point.index() < 0) {
                 throw new IOException("waiting for " + member.nodeId() + " to form the cluster");
             }
             host.settings.check(replica.openDatabase().shard().layout());
-            Set<String> names = new HashSet<>(member.names()); // An older release tells no details.
+            Set<String> names = new HashSet<>(member.names()); // Older releases send no details.
             member.details().voters().forEach(each -> names.add(each.nodeId()));
             replica.keys.dropKeysOfOthers(names, member);
             host.breaks.beforeJoining(replica, member.leader());
@@ -143,8 +153,8 @@ final class JoiningReplica implements LifecycleRunner.Replica {
     }
 
     /**
-     * An empty replica compresses its ledger if the leader does; a replica with blocks keeps its own choice. This must
-     * precede the first copied block, or an interrupted copy would leave compression off.
+     * Enables compression on an empty replica if the leader compresses its ledger; a replica with blocks keeps its own
+     * setting. Must precede the first copied block, or an interrupted copy would leave compression off.
      */
     private void inheritPacking(Engine ledger, String leader) throws IOException {
         if (ledger.head() == null && MemberService.isPacking(replica.channels.to(leader), MemberCalls.ANSWER_MILLIS)) {
@@ -152,7 +162,10 @@ final class JoiningReplica implements LifecycleRunner.Replica {
         }
     }
 
-    /** The cluster of a member has not taken this server's ledger. */
+    /**
+     * Records where this replica forks from the leader of {@code member}'s cluster, after that cluster has rejected the
+     * replica's ledger. Does nothing if the ledger IDs differ or the fork is already recorded.
+     */
     private void recordFork(MemberInfo member) throws IOException {
         boolean forked =
                 member.ledgerId().equals(String.valueOf(replica.engine().ledgerId()));
@@ -171,7 +184,7 @@ final class JoiningReplica implements LifecycleRunner.Replica {
 
     @Override
     public void catchUp() throws IOException {
-        // The members of a former generation may have a majority, so each first looks for a newer one.
+        // Polling the members reveals a newer generation. A replaced generation may still have a quorum of its own.
         List<MemberStatus> unused = replica.members();
         replica.clocks.vote();
         try {

@@ -39,59 +39,67 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replicas of this server. Shard 0 is in the data directory itself, and shard N in {@code shards/N} there.
+ * Opens, reference-counts and deletes the shard replicas of this server. Shard 0 is stored in the data directory
+ * itself, and shard N in its subdirectory {@code shards/N}.
  *
- * <p>Threading: any thread. Replicas come and go one at a time.
+ * <p>Threading: thread-safe. Replicas are added and removed one at a time.
  */
 final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     private static final Logger LOG = LoggerFactory.getLogger(LocalReplicas.class);
 
-    /** Requests that have found the replica a moment ago get this long to begin. */
+    /** How long a retiring replica waits before it drains, so that requests that have just looked it up can begin. */
     private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private static final long DRAIN_NANOS = TimeUnit.SECONDS.toNanos(10);
-    private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final RaftHost host;
-    private final ShardBootstrap formation;
+    private final ShardBootstrap bootstrap;
     private final Path data;
-    private final Path root;
-    private final Path deleted;
-    private final Set<Integer> leaving = ConcurrentHashMap.newKeySet();
-    private final AtomicIntegerArray inUse = new AtomicIntegerArray(ShardLayout.SHARDS_MAX);
+    private final Path shardsDirectory;
+    private final Path trashDirectory;
+    private final Set<Integer> retiringShards = ConcurrentHashMap.newKeySet();
+    private final AtomicIntegerArray pinCounts = new AtomicIntegerArray(ShardLayout.SHARDS_MAX);
     private volatile boolean stopping;
     private volatile Supplier<@Nullable String> erasurePause = () -> "this member is starting";
 
-    /** @param data the data directory */
+    /**
+     * Creates the set of replicas, without opening any.
+     *
+     * @param data the data directory
+     */
     LocalReplicas(RaftHost host, Calls calls, Path data) {
-        this.formation = new ShardBootstrap(host, calls, this);
+        this.bootstrap = new ShardBootstrap(host, calls, this);
         this.host = host;
         this.data = data;
-        this.root = data.resolve("shards");
-        this.deleted = root.resolve("deleted");
+        this.shardsDirectory = data.resolve("shards");
+        this.trashDirectory = shardsDirectory.resolve("deleted");
     }
 
     // ---- Starting
 
-    /** Opens the replicas that are on the disk, and returns that of shard 0. */
+    /** Opens all replicas that exist on disk, and returns the replica of shard 0. */
     synchronized RaftMember openAll() throws IOException {
         RaftMember first = open(0);
         BlockDb database = first.openDatabase();
         ShardLayout layout = database.shard().layout();
         if (layout != null || wasUsed(database)) {
             host.settings.check(layout);
-            FileUtils.deleteFully(deleted);
+            FileUtils.deleteFully(trashDirectory);
             for (int shard = 1; shard < host.settings.shards(); shard++) {
                 if (Files.exists(directory(shard))) {
                     open(shard);
                 }
             }
         }
-        Files.createDirectories(root); // Tells other programs that this directory is not a whole database.
+        Files.createDirectories(shardsDirectory); // Marks the data directory as sharded for other programs.
         return first;
     }
 
-    /** A ledger that only has keys and principals can still become shard 0. */
+    /**
+     * Returns whether a database has a Raft log, records or user tables. A ledger with only signing keys and principals
+     * is unused, and can still become shard 0.
+     */
     private boolean wasUsed(BlockDb database) throws IOException {
         Path groups = host.files.directory.resolve("groups");
         try (Stream<Path> logs = Files.exists(groups) ? Files.list(groups) : Stream.empty();
@@ -103,7 +111,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     }
 
     private Path directory(int shard) {
-        return shard == 0 ? data : root.resolve(Integer.toString(shard));
+        return shard == 0 ? data : shardsDirectory.resolve(Integer.toString(shard));
     }
 
     private Options options(int shard) {
@@ -118,7 +126,10 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
         return host.add(shard, member);
     }
 
-    /** Must follow each opening of a replica's database, before the replica can lead. */
+    /**
+     * Makes a replica's background erasure obey {@link #pauseErasureWhile}. Must be called each time the replica's
+     * database is opened, before the replica can become leader.
+     */
     private void guardErasure(RaftMember member) {
         member.openDatabase().retention().pauseWhile(() -> erasurePause.get());
     }
@@ -139,14 +150,14 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
                 open(shard);
             }
         }
-        formation.complete(first);
+        bootstrap.complete(first);
         requireRunning();
     }
 
     @Override
     public synchronized void assist() throws IOException {
         requireRunning();
-        formation.assist();
+        bootstrap.assist();
     }
 
     @Override
@@ -160,7 +171,10 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
         return LostTransactions.remainsIn(require(shard).openDatabase(), transactions, entries);
     }
 
-    /** Shard 0 gets the layout last, so the next start repeats this after a crash. */
+    /**
+     * Creates the ledgers of all shards, and writes the shard layout into each. Shard 0 is written last, so after a
+     * crash the next start repeats the whole procedure.
+     */
     private void createLedgers() throws IOException {
         List<VerifierKey> keys = new ArrayList<>();
         for (int shard = 0; shard < host.settings.shards(); shard++) {
@@ -180,17 +194,20 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
 
     // ---- Using
 
-    /** The replica of a shard if it takes requests, or null. */
+    /** Returns this server's replica of a shard if it accepts requests, and otherwise null. */
     @Nullable
     RaftMember serving(int shard) {
         RaftMember member = host.member(shard);
         return member != null && problem(shard, member).isEmpty() ? member : null;
     }
 
-    /** As {@link #serving}, and the replica stays until {@link #release}. */
+    /**
+     * Returns and pins this server's replica of a shard, or returns null if no local replica accepts requests. Retiring
+     * a pinned replica waits up to 10 seconds for {@link #release}.
+     */
     @Nullable
     RaftMember acquire(int shard) {
-        inUse.incrementAndGet(shard);
+        pinCounts.incrementAndGet(shard);
         RaftMember member = serving(shard);
         if (member == null) {
             release(shard);
@@ -199,7 +216,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     }
 
     void release(int shard) {
-        inUse.decrementAndGet(shard);
+        pinCounts.decrementAndGet(shard);
     }
 
     private String problem(int shard, RaftMember member) {
@@ -207,12 +224,12 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
         if (failure != null) {
             return host.forks.explain(String.valueOf(failure.getMessage()));
         }
-        return stopping || leaving.contains(shard) ? "the replica is stopping" : member.waitingFor();
+        return stopping || retiringShards.contains(shard) ? "the replica is stopping" : member.waitingFor();
     }
 
-    /** Whether a replica is about to move away. */
+    /** Returns whether this server's replica of a shard is being retired. */
     boolean isLeaving(int shard) {
-        return leaving.contains(shard);
+        return retiringShards.contains(shard);
     }
 
     @Override
@@ -261,11 +278,12 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     public synchronized void adopt(int shard, String leaderAddress) throws IOException {
         requireRunning();
         if (isLeaving(shard)) {
-            // The old replica would join again, and be deleted as a voter.
+            // Otherwise the retiring replica would rejoin, and then be deleted while it is a voter.
             throw new NotServedException(host.config.nodeId() + " is still deleting its replica of shard " + shard);
         }
         if (host.member(shard) == null) {
-            // A member without its votes must be removed before it joins under the same id.
+            // A server that has lost its Raft log and votes must leave the configuration before it rejoins under the
+            // same ID.
             MemberInfo leader = host.calls.ofShard(shard).confirm(leaderAddress);
             if (leader.lists(host.files.peerId())) {
                 throw stillMember(shard);
@@ -278,16 +296,16 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     @Override
     public void retire(int shard) throws IOException {
         RaftMember member = require(shard);
-        if (!leaving.add(shard)) {
+        if (!retiringShards.add(shard)) {
             return;
         }
         try {
             LockSupport.parkNanos(GRACE_NANOS);
-            awaitUnused(() -> inUse.get(shard));
+            awaitUnused(() -> pinCounts.get(shard));
             member.remove(host.config.nodeId());
             discard(shard);
         } finally {
-            leaving.remove(shard);
+            retiringShards.remove(shard);
         }
     }
 
@@ -317,9 +335,9 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
         if (anchor != null) {
             Files.deleteIfExists(anchor);
         }
-        FileUtils.deleteFully(deleted);
-        Files.move(directory(shard), deleted); // A crash must not leave half a ledger under its name.
-        FileUtils.deleteFully(deleted);
+        FileUtils.deleteFully(trashDirectory);
+        Files.move(directory(shard), trashDirectory); // Rename first, so a crash leaves no partial ledger.
+        FileUtils.deleteFully(trashDirectory);
         LOG.info("shard {} has moved away from {}", shard, host.config.nodeId());
     }
 
@@ -355,18 +373,22 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
         }
     }
 
-    /** Takes no more requests, and waits for those in progress. Afterwards no replica comes or goes. */
+    /**
+     * Rejects new requests, and waits up to 10 seconds for those in progress. No replica is added or removed
+     * afterwards.
+     */
     void stop() {
         stopping = true;
         synchronized (this) {
-            awaitUnused(() -> IntStream.range(0, inUse.length()).map(inUse::get).sum());
+            awaitUnused(() ->
+                    IntStream.range(0, pinCounts.length()).map(pinCounts::get).sum());
         }
     }
 
     private static void awaitUnused(IntSupplier requests) {
         long begin = System.nanoTime();
         while (requests.getAsInt() > 0 && System.nanoTime() - begin < DRAIN_NANOS) {
-            LockSupport.parkNanos(STEP_NANOS);
+            LockSupport.parkNanos(POLL_NANOS);
         }
     }
 }

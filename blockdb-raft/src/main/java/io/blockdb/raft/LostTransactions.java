@@ -32,33 +32,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lists the transactions that have lost a part, with what is left of each. The copies of different shards may end at
- * different times, so one may have a transaction that another lacks. docs/operate/shards.md shows the file.
+ * Writes the report of cross-shard transactions that survive only in some of their shards. After a restore or recovery,
+ * the copies of different shards may end at different times, so one shard may contain a transaction that another lacks.
+ * docs/operate/shards.md shows the report file.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 final class LostTransactions {
     private static final Logger LOG = LoggerFactory.getLogger(LostTransactions.class);
 
-    /** How many transactions are in memory at a time. */
-    private static final int PAGE = 100;
+    /** How many transactions are described, and held in memory, at a time. */
+    private static final int PAGE_SIZE = 100;
 
-    /** An answer ends after the transaction with which its writes reach this many characters. */
-    private static final int ANSWER_LENGTH = 256 << 10;
+    /**
+     * The soft limit of one response, in characters of write descriptions. The transaction that reaches the limit is
+     * the last one included.
+     */
+    private static final int RESPONSE_CHARS_MAX = 256 << 10;
 
     private final List<Holder> holders;
     private final List<Long> entries;
 
     /**
-     * @param holders by shard, the server with its best copy
-     * @param entries how many entries these copies have
+     * Creates a report over the best copy of each shard.
+     *
+     * @param holders for each shard, the server that has the best copy
+     * @param entries for each shard, the number of entries in that copy
      */
     LostTransactions(List<Holder> holders, List<Long> entries) {
         this.holders = holders;
         this.entries = entries;
     }
 
-    /** Replaces the file, unless no transaction has lost a part. */
+    /** Atomically replaces {@code file} with the report. Writes nothing if all transactions are complete. */
     void report(Path file) throws IOException {
         SortedSet<String> broken = new TreeSet<>();
         for (int shard = 0; shard < holders.size(); shard++) {
@@ -69,8 +75,8 @@ final class LostTransactions {
         }
         List<String> ids = List.copyOf(broken);
         try (AtomicOutputFile written = new AtomicOutputFile(file)) {
-            for (int from = 0; from < ids.size(); from += PAGE) {
-                List<String> page = ids.subList(from, Math.min(ids.size(), from + PAGE));
+            for (int from = 0; from < ids.size(); from += PAGE_SIZE) {
+                List<String> page = ids.subList(from, Math.min(ids.size(), from + PAGE_SIZE));
                 written.out().write(describe(page).getBytes(UTF_8));
             }
             written.complete();
@@ -82,7 +88,7 @@ final class LostTransactions {
     private String describe(List<String> ids) throws IOException {
         List<List<TransactionRemains>> byShard = new ArrayList<>();
         for (int shard = 0; shard < holders.size(); shard++) {
-            byShard.add(ask(shard, ids));
+            byShard.add(fetchRemains(shard, ids));
         }
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < ids.size(); i++) {
@@ -92,8 +98,11 @@ final class LostTransactions {
         return text.toString();
     }
 
-    /** The remains of each transaction, or none at all if the server is too old to tell. */
-    private List<TransactionRemains> ask(int shard, List<String> ids) throws IOException {
+    /**
+     * Fetches what one shard has of each transaction, in the order of {@code ids}. Returns an empty list if the shard's
+     * server does not support the call, as in an older release.
+     */
+    private List<TransactionRemains> fetchRemains(int shard, List<String> ids) throws IOException {
         List<TransactionRemains> all = new ArrayList<>();
         try {
             while (all.size() < ids.size()) {
@@ -109,7 +118,7 @@ final class LostTransactions {
     private static List<String> lines(List<List<TransactionRemains>> byShard, int index) {
         boolean decided = byShard.stream()
                 .anyMatch(shard -> !shard.isEmpty() && shard.get(index).state() == State.DECIDED);
-        boolean allTold = byShard.stream().noneMatch(List::isEmpty);
+        boolean allResponded = byShard.stream().noneMatch(List::isEmpty);
         List<String> lines = new ArrayList<>();
         Set<String> missing = new LinkedHashSet<>();
         for (int shard = 0; shard < byShard.size(); shard++) {
@@ -118,17 +127,19 @@ final class LostTransactions {
                 continue;
             }
             TransactionRemains remains = byShard.get(shard).get(index);
-            String fate = remains.state() != State.PREPARED || decided ? "survived" : allTold ? "missing" : "unknown";
+            String fate =
+                    remains.state() != State.PREPARED || decided ? "survived" : allResponded ? "missing" : "unknown";
             for (String write : remains.writes()) {
                 lines.add(fate + " in shard " + shard + ": " + write);
             }
-            remains.losses().forEach(loss -> missing.add("missing in shard " + loss.shard() + ": " + what(loss)));
+            remains.losses()
+                    .forEach(loss -> missing.add("missing in shard " + loss.shard() + ": " + describeLoss(loss)));
         }
         lines.addAll(missing);
         return lines;
     }
 
-    private static String what(Loss loss) {
+    private static String describeLoss(Loss loss) {
         return switch (loss.writes()) {
             case -1 -> "the commit, with all writes to this shard";
             case 0 -> "a part that only read";
@@ -137,12 +148,15 @@ final class LostTransactions {
         };
     }
 
-    // ---- At the server of a shard
+    // ---- On the server that holds a shard
 
-    /** As {@link Holder#remains}. */
+    /**
+     * Describes what a local shard has of each transaction, for {@link Holder#remains}. The result covers only a prefix
+     * of {@code ids} if the response size limit is reached.
+     */
     static List<TransactionRemains> remainsIn(BlockDb shard, List<String> ids, List<Long> entries) throws IOException {
         List<TransactionRemains> found = new ArrayList<>();
-        for (long length = 0; found.size() < ids.size() && length < ANSWER_LENGTH; ) {
+        for (long length = 0; found.size() < ids.size() && length < RESPONSE_CHARS_MAX; ) {
             TransactionRemains remains = remainsIn(shard, ids.get(found.size()), entries);
             found.add(remains);
             length += remains.writes().stream().mapToLong(String::length).sum();
@@ -155,7 +169,7 @@ final class LostTransactions {
         if (outcome == null) {
             return shard.shard().open(shard.snapshot()).stream()
                     .filter(part -> part.transaction().equals(id))
-                    .map(part -> new TransactionRemains(State.PREPARED, intentions(part), List.of()))
+                    .map(part -> new TransactionRemains(State.PREPARED, describePreparedWrites(part), List.of()))
                     .findAny()
                     .orElse(new TransactionRemains(State.NONE, List.of(), List.of()));
         }
@@ -180,26 +194,28 @@ final class LostTransactions {
                 done.decision() >= entries.get(home) ? List.of(new Loss(home, -1)) : List.of());
     }
 
-    /** The writes of a transaction stand directly before its outcome, in the same block. */
+    /**
+     * Describes the {@code count} writes of a transaction, which directly precede its outcome entry in the same block.
+     */
     private static List<String> writesBefore(BlockDb shard, Revision outcome, int count) throws IOException {
         LedgerBlock block = new LedgerFeed(shard.engine()).block(outcome.sequence());
         List<String> writes = new ArrayList<>();
         for (long sequence = outcome.sequence() - count; sequence < outcome.sequence(); sequence++) {
             EntryLeaf leaf = block.leaf((int) (sequence - block.header().firstSequence()));
             String kind = leaf.kind() == EntryLeaf.KIND_PUT ? "put" : "delete";
-            writes.add(write(kind, leaf.table(), leaf.key()) + ", sequence " + sequence);
+            writes.add(describeWrite(kind, leaf.table(), leaf.key()) + ", sequence " + sequence);
         }
         return writes;
     }
 
-    private static List<String> intentions(OpenPart part) {
+    private static List<String> describePreparedWrites(OpenPart part) {
         return part.keys().writtenTables().stream()
                 .sorted()
-                .flatMap(table -> part.keys().written(table).stream().map(key -> write("write", table, key)))
+                .flatMap(table -> part.keys().written(table).stream().map(key -> describeWrite("write", table, key)))
                 .toList();
     }
 
-    private static String write(String kind, TableName table, byte[] key) {
+    private static String describeWrite(String kind, TableName table, byte[] key) {
         return kind + " " + KeyText.of(key) + " in table " + table;
     }
 }

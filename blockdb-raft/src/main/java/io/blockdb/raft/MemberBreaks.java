@@ -25,58 +25,68 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the breaks that only a cluster can know of, and gives the waiting ones to all members.
+ * Detects the recording gaps ({@link Break}) that arise from cluster recovery and split brain, and distributes pending
+ * gaps to all members. A gap is pending while it is stored in a local file but is not yet a ledger entry.
  *
- * <p>A server stores its break before it forms a group. Every other server fetches the leader's breaks before it joins.
- * So whoever leads knows of a loss, also after the restored server is gone. Later breaks are passed on until they are
- * written.
+ * <p>A server stores its gap before it forms a Raft group, and every other server fetches the leader's pending gaps
+ * before it joins. Any later leader therefore has the gap, even after the restored server is gone. Gaps that arise
+ * later are sent to the other members until they are in the ledger.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class MemberBreaks {
     private static final Logger LOG = LoggerFactory.getLogger(MemberBreaks.class);
 
     private final RaftHost host;
 
-    /** As {@link RaftMember#reportAuthentication}. */
+    /**
+     * Supplies whether the cluster authenticates its clients, or null while that is unknown. Set by
+     * {@link RaftMember#reportAuthentication}.
+     */
     volatile Supplier<@Nullable Boolean> authenticates = () -> null;
 
     MemberBreaks(RaftHost host) {
         this.host = host;
     }
 
-    private static Breaks of(RaftMember replica) {
+    private static Breaks breaksOf(RaftMember replica) {
         return replica.openDatabase().shard().breaks();
     }
 
-    private RaftMember first() {
+    private RaftMember shardZero() {
         return Objects.requireNonNull(host.member(0));
     }
 
-    /** Sets up a database that was just opened. Shard 0 has the principals, and its losses concern every shard. */
+    /**
+     * Configures a newly opened replica, and returns it. The replica records changes of authentication, based on the
+     * principals in shard 0. A loss in shard 0 also pauses background erasure in every other shard.
+     */
     BlockDb watching(int shard, BlockDb opened) {
         opened.shard().breaks().watch(() -> {
             Boolean on = authenticates.get();
-            return on == null ? null : of(first()).accessOf(on);
+            return on == null ? null : breaksOf(shardZero()).accessOf(on);
         });
         if (shard > 0) {
-            opened.retention().pauseWhile(this::whyFirstShardWaits);
+            opened.retention().pauseWhile(this::erasurePauseOfShardZero);
         }
         return opened;
     }
 
-    private @Nullable String whyFirstShardWaits() {
+    private @Nullable String erasurePauseOfShardZero() {
         try {
-            return of(first()).whyErasureWaits();
+            return breaksOf(shardZero()).whyErasureWaits();
         } catch (IOException e) {
             return "the breaks of shard 0 cannot be read: " + e.getMessage();
         }
     }
 
-    /** Called once a second. A server outside a group knows no others, and so keeps its breaks to itself. */
+    /**
+     * Sends a replica's pending recording gaps to the other members of its Raft group, if it has a group. Called once a
+     * second.
+     */
     void share(RaftMember replica) {
         try {
-            Breaks breaks = of(replica);
+            Breaks breaks = breaksOf(replica);
             breaks.settle();
             List<Break> waiting = breaks.waiting();
             if (!waiting.isEmpty()) {
@@ -88,13 +98,14 @@ final class MemberBreaks {
     }
 
     /**
-     * A replica has copied all blocks of a leader. What its own ledger had lost is then no loss, unless the cluster has
-     * lost it too. A leader of an older release cannot tell, so the breaks stay.
+     * Adopts the leader's pending recording gaps, after a joining replica has copied all of the leader's blocks.
+     * Discards the replica's own gaps for lost blocks, which the copy has restored, unless the leader has the same gap.
+     * A leader of an older release cannot report its gaps, so nothing changes then.
      */
     void beforeJoining(RaftMember replica, String leader) throws IOException {
         List<Break> ofLeader = MemberService.breaks(replica.channels.to(leader), MemberCalls.ANSWER_MILLIS);
         if (ofLeader != null) {
-            Breaks breaks = of(replica);
+            Breaks breaks = breaksOf(replica);
             breaks.add(ofLeader);
             Set<String> regained = breaks.waiting().stream()
                     .filter(each ->
@@ -106,11 +117,11 @@ final class MemberBreaks {
     }
 
     /**
-     * A replica is about to form its group. A recovery is a break, unless a majority of the former group brings its
-     * logs.
+     * Stores a recording gap if a replica is about to form its Raft group in a recovery. No gap is needed if a majority
+     * of the former group takes part with its Raft logs, because no committed entry is lost then.
      */
     void beforeForming(RaftMember replica, @Nullable FormerLog log) throws IOException {
-        Breaks breaks = of(replica);
+        Breaks breaks = breaksOf(replica);
         LedgerPoint head = Objects.requireNonNull(replica.engine().head());
         if (breaks.unresumed().stream().anyMatch(each -> each.blocks() == head.blocks())) {
             return;
@@ -133,7 +144,10 @@ final class MemberBreaks {
         }
     }
 
-    /** A replica has met another history. If clients have written to its own since, a later choice is a break. */
+    /**
+     * Prepares the recording gap that {@code cluster choose} stores when it resolves a fork. No gap is needed unless
+     * the local ledger has client writes after the fork.
+     */
     void prepareChoice(Engine own, LedgerFork fork) throws IOException {
         if (fork.ownEntries() == 0) {
             return;
@@ -148,15 +162,21 @@ final class MemberBreaks {
         }
     }
 
-    /** Two founders hold different histories, so no cluster forms unless one is given up. */
+    /**
+     * Stores a recording gap because two founding servers hold forked histories, so that a cluster can form only by
+     * discarding one.
+     */
     void recordChoice(Engine own, LedgerFork fork) throws IOException {
-        of(first()).add(List.of(choice(own, fork)));
+        breaksOf(shardZero()).add(List.of(choice(own, fork)));
     }
 
-    /** It depends only on the ledgers, so the members of one side make the same entry. */
+    /**
+     * Builds the recording gap for discarding one side of a fork, positioned in the ledger of shard 0. The gap depends
+     * only on the ledgers, so all members on one side build the same entry.
+     */
     private Break choice(Engine own, LedgerFork fork) throws IOException {
         LedgerPoint common = own.pointAt(Math.max(1, fork.commonBlocks()));
-        BlockDb first = first().openDatabase();
+        BlockDb first = shardZero().openDatabase();
         if (!own.equals(first.engine())) {
             long time = Math.max(
                     first.block(0).timestamp(),

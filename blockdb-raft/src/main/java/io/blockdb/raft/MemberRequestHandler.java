@@ -41,9 +41,9 @@ import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member answers to the others.
+ * Handles the {@link MemberService} requests that other members send to one replica.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class MemberRequestHandler implements MemberService.Handler {
     private static final long COSIGN_WAIT_MILLIS = 5_000;
@@ -54,9 +54,9 @@ final class MemberRequestHandler implements MemberService.Handler {
     private final DivergenceDetector divergenceDetector;
     private final MemberKeys keys;
     private final ErasureTracker erasureTracker;
-    private final LogPurger purge;
+    private final LogPurger logPurger;
 
-    private volatile Function<byte[], CompletableFuture<byte[]>> program =
+    private volatile Function<byte[], CompletableFuture<byte[]>> applicationHandler =
             question -> CompletableFuture.failedFuture(new IOException("this member answers no questions"));
 
     MemberRequestHandler(
@@ -66,19 +66,22 @@ final class MemberRequestHandler implements MemberService.Handler {
             DivergenceDetector divergenceDetector,
             MemberKeys keys,
             ErasureTracker erasureTracker,
-            LogPurger purge) {
+            LogPurger logPurger) {
         this.member = member;
         this.awaitedCommits = awaitedCommits;
         this.membership = membership;
         this.divergenceDetector = divergenceDetector;
         this.keys = keys;
         this.erasureTracker = erasureTracker;
-        this.purge = purge;
+        this.logPurger = logPurger;
     }
 
-    /** As {@link RaftMember#answerWith}. */
+    /**
+     * Sets the handler for the application-level requests that other members send with {@link RaftMember#ask}. The
+     * handler must not block.
+     */
     void answerWith(Function<byte[], CompletableFuture<byte[]>> handler) {
-        program = handler;
+        applicationHandler = handler;
     }
 
     @Override
@@ -101,7 +104,7 @@ final class MemberRequestHandler implements MemberService.Handler {
         ReplicationGroup group = member.group();
         MemberConfig config = member.host().config;
         RaftServer.Division division = group.division();
-        AppliedPoint erased = purge.erased();
+        AppliedPoint erased = logPurger.erased();
         RaftGroupId id = group.id();
         RaftPeer leader = group.leader();
         return new MemberInfo(
@@ -109,7 +112,7 @@ final class MemberRequestHandler implements MemberService.Handler {
                 config.raftAddress(),
                 config.httpAddress(),
                 id == null ? null : id.getUuid(),
-                // Ratis has no role for a moment while it starts.
+                // A division that is starting briefly has no role.
                 division == null ? "" : Objects.toString(division.getInfo().getCurrentRole(), ""),
                 leader == null ? "" : leader.getAddress(),
                 group.term(),
@@ -118,7 +121,7 @@ final class MemberRequestHandler implements MemberService.Handler {
                 head == null ? 0 : head.blocks(),
                 head == null ? "" : head.lastHash().toString(),
                 config.clock().own().micros(),
-                member.engine().pendingErasures() > 0 || purge.holdsErased(),
+                member.engine().pendingErasures() > 0 || logPurger.holdsErased(),
                 erased == null ? 0 : erased.blocks(),
                 details,
                 upgraded,
@@ -129,8 +132,8 @@ final class MemberRequestHandler implements MemberService.Handler {
     }
 
     /**
-     * A replica that has failed or pauses agrees to nothing. Older members see that in its problem, which names the
-     * cause.
+     * Returns the intent to report to peers. A failed, stalled or paused replica reports none, so it never agrees to a
+     * new cluster. Older members infer the same from its problem text, which names the cause.
      */
     private MemberIntent intent() {
         boolean hindered = member.failure() != null
@@ -151,7 +154,8 @@ final class MemberRequestHandler implements MemberService.Handler {
 
     @Override
     public double pressure() {
-        // The backlog of a member that joins or catches up is not the fault of the present writers.
+        // A member that is joining or catching up reports no backpressure, because current writers did not cause its
+        // backlog.
         return member.problem().isEmpty() ? member.engine().throttle().pressure() : 0;
     }
 
@@ -249,7 +253,10 @@ final class MemberRequestHandler implements MemberService.Handler {
                 .getBytes(UTF_8);
     }
 
-    /** The member that asks may be ahead. */
+    /**
+     * Waits up to five seconds until this replica has at least {@code blocks} blocks, because the calling member may be
+     * ahead.
+     */
     private void awaitBlocks(long blocks) {
         boolean unused =
                 divergenceDetector.waiters.await(() -> member.engine().publishedBlocks() >= blocks, COSIGN_WAIT_MILLIS);
@@ -262,7 +269,7 @@ final class MemberRequestHandler implements MemberService.Handler {
 
     @Override
     public CompletableFuture<byte[]> question(byte[] question) {
-        return program.apply(question);
+        return applicationHandler.apply(question);
     }
 
     @Override

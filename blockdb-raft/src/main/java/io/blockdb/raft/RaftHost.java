@@ -58,13 +58,16 @@ import org.apache.ratis.util.ExitUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all replicas of one server share: the Raft port, the server of Ratis, the id in Raft, and the connections to the
- * other members.
+ * Holds what all replicas of one server share: the Raft port, the Ratis server, the Raft peer ID, and the connections
+ * to the other members.
  *
- * <p>Threading: one thread until {@link #start} has returned, then any.
+ * <p>Threading: confined to one thread until {@link #start} returns, and thread-safe afterwards.
  */
 final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
-    /** The locks of other members' transactions may take one byte in this many of the heap. */
+    /**
+     * The maximum heap size is divided by this number to limit the memory for locks that other members' transactions
+     * hold here.
+     */
     private static final int FOREIGN_LOCKS_HEAP_DIVISOR = 16;
 
     final MemberConfig config;
@@ -89,8 +92,8 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
 
     private volatile @Nullable RaftServer server;
     private volatile boolean closing;
-    private volatile Supplier<String> faultOfProgram = () -> "";
-    private volatile Supplier<String> warningOfProgram = () -> "";
+    private volatile Supplier<String> applicationFault = () -> "";
+    private volatile Supplier<String> applicationWarning = () -> "";
 
     RaftHost(MemberConfig config, ShardSettings settings) throws IOException {
         RaftPort.check(config.host(), config.raftPort(), config.credentials() != null || config.open());
@@ -171,10 +174,13 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
         return member != null && member.disk.hangs();
     }
 
-    /** As {@link RaftMember#reportCondition}. */
+    /**
+     * Sets the suppliers of the application's fault and warning texts, which {@link #state} includes in this server's
+     * condition. Each supplies an empty string while all is well.
+     */
     void reportCondition(Supplier<String> fault, Supplier<String> warning) {
-        faultOfProgram = fault;
-        warningOfProgram = warning;
+        applicationFault = fault;
+        applicationWarning = warning;
     }
 
     @Override
@@ -187,7 +193,7 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
                 .max()
                 .orElse(0);
         String fault = Stream.concat(
-                        members.values().stream().map(member -> member.disk.fault()), Stream.of(faultOfProgram.get()))
+                        members.values().stream().map(member -> member.disk.fault()), Stream.of(applicationFault.get()))
                 .filter(text -> !text.isEmpty())
                 .findFirst()
                 .orElse("");
@@ -195,20 +201,23 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
         String addresses = first == null || !first.peerDirectory.cutOffReason().isEmpty()
                 ? ""
                 : first.peerDirectory.wrongAddresses();
-        // The same advice often fits many shards, so the first one stands for all.
+        // Many shards often have the same key warning, so only the first is reported.
         String keys = members.values().stream()
                 .map(RaftMember::keyWarning)
                 .filter(text -> !text.isEmpty())
                 .findFirst()
                 .orElse("");
-        String warning = Stream.of(clock.warning(), generations.warning(), addresses, keys, warningOfProgram.get())
+        String warning = Stream.of(clock.warning(), generations.warning(), addresses, keys, applicationWarning.get())
                 .filter(text -> !text.isEmpty())
                 .collect(Collectors.joining("; "));
         return new MemberInfo.ServerState(
                 clock.isSet() ? clock.micros() : null, newestBlock, new MemberCondition(fault, warning));
     }
 
-    /** Who this server's replica of a shard is, as far as that is known yet. */
+    /**
+     * Returns the cluster ID, ledger ID and Raft peer ID that identify this server's replica of a shard. A component
+     * that is not known yet is empty.
+     */
     private RecipientId identity(int shard) {
         RaftMember first = members.get(0);
         RaftMember member = members.get(shard);
@@ -221,7 +230,7 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
                 peerId());
     }
 
-    /** Notes the release and the generation of a server. */
+    /** Records the release and the generation that another server has reported. */
     void recordPeer(MemberInfo server) {
         releases.recordPeer(server);
         generations.recordPeer(server);
@@ -235,17 +244,17 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
         forks.record(shard, fork);
     }
 
-    /** All replicas. */
+    /** Returns this server's replicas, one for each shard that it holds. */
     Collection<RaftMember> members() {
         return members.values();
     }
 
-    /** Whether this server's replica of shard 0 lists an id as a voter. */
+    /** Returns whether {@code server} is a voter in the local Raft configuration of shard 0. */
     boolean votesInCluster(RaftPeer server) {
         return Objects.requireNonNull(members.get(0)).group().peers().contains(server);
     }
 
-    /** The gate of shard 0, which knows the releases of all members of the cluster. */
+    /** Returns the upgrade gate of shard 0, which covers all members of the cluster. */
     RulesVersionGate clusterGate() {
         return Objects.requireNonNull(members.get(0)).gate();
     }
@@ -255,13 +264,16 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
         return closing;
     }
 
-    /** The replica of a shard, or null. */
+    /** Returns this server's replica of a shard, or null if it holds none. */
     @Nullable
     RaftMember member(int shard) {
         return members.get(shard);
     }
 
-    /** Takes a replica. It begins to work now, or with {@link #start}. */
+    /**
+     * Registers a replica and returns it. The replica starts immediately if the Ratis server is running, and otherwise
+     * in {@link #start}.
+     */
     RaftMember add(int shard, RaftMember member) {
         members.put(shard, member);
         services.put(shard, member.service());
@@ -273,7 +285,7 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
         return member;
     }
 
-    /** Has a replica leave its group, and closes it. */
+    /** Makes the replica of a shard leave its Raft group, deletes its Raft log, and closes its database. */
     void remove(int shard) throws IOException {
         RaftMember member = Objects.requireNonNull(members.get(shard));
         member.lifecycle.leave();
@@ -287,7 +299,7 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
         member.openDatabase().close();
     }
 
-    /** Opens the port, and starts all replicas. */
+    /** Opens the Raft port, and starts the Ratis server and all registered replicas. */
     void start(List<ServerServiceDefinition> moreServices) throws IOException {
         generations.load();
         VoteFile.restoreAll(files.groups);
@@ -326,7 +338,7 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
         lockThreads.everyInWorker(ClusterLocks.TICK_MILLIS, locks::tick);
     }
 
-    /** Closes everything because the start has failed. */
+    /** Closes this host after a failed start, and adds any further exception to {@code failure} as suppressed. */
     void closeAfter(Exception failure) {
         try {
             close();
@@ -335,10 +347,13 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
         }
     }
 
-    /** Hands over every lead, closes the port, and closes all databases. */
+    /**
+     * Transfers the leadership of every shard that this server leads, closes the Raft port, and closes all databases.
+     */
     void close() throws IOException {
         members.values().forEach(RaftMember::stopServing);
-        // Writes are rejected by now, so those that have waited for another member's lock fail and do not overtake it.
+        // Writes are rejected by now, so a write that was waiting for another member's lock fails instead of bypassing
+        // the lock.
         lockThreads.stop();
         locks.close();
         closing = true;
@@ -359,11 +374,11 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
         }
     }
 
-    private static void closeDatabases(Iterator<RaftMember> rest) throws IOException {
-        if (rest.hasNext()) {
-            BlockDb database = rest.next().openDatabase();
+    private static void closeDatabases(Iterator<RaftMember> remaining) throws IOException {
+        if (remaining.hasNext()) {
+            BlockDb database = remaining.next().openDatabase();
             try (database) {
-                closeDatabases(rest);
+                closeDatabases(remaining);
             }
         }
     }

@@ -14,21 +14,24 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.protocol.RaftPeer;
 
 /**
- * Connects the cluster's lock manager to this server's replica of shard 0, whose group has all members.
+ * Connects the cluster-wide lock manager to this server's replica of shard 0, whose Raft group contains all members.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class RaftLockHost implements LockHost {
     private final RaftHost host;
 
-    /** The last known address of each id. A member may be removed between {@link #members} and {@link #connect}. */
+    /**
+     * The last known Raft address for each peer ID. It is cached because a member may be removed between
+     * {@link #members} and {@link #connect}.
+     */
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
 
     RaftLockHost(RaftHost host) {
         this.host = host;
     }
 
-    private RaftMember first() {
+    private RaftMember shardZero() {
         return Objects.requireNonNull(host.member(0));
     }
 
@@ -39,7 +42,7 @@ final class RaftLockHost implements LockHost {
 
     @Override
     public List<String> members() {
-        ReplicationGroup group = first().group();
+        ReplicationGroup group = shardZero().group();
         RaftPeer leader = group.leader();
         String leaderId = leader == null ? "" : leader.getId().toString();
         return group.peers().stream()
@@ -62,11 +65,11 @@ final class RaftLockHost implements LockHost {
 
     @Override
     public long blocks() {
-        return first().engine().publishedBlocks();
+        return shardZero().engine().publishedBlocks();
     }
 
     @Override
     public CompletableFuture<Void> awaitCurrent() {
-        return Task.start(first()::awaitCurrent);
+        return Task.start(shardZero()::awaitCurrent);
     }
 }

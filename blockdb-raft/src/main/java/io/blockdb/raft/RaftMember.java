@@ -58,21 +58,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member of a cluster: a database whose writes are ordered by Raft and applied on every member. With shards, a server
- * has one for each shard that it holds ({@link ShardedMember}).
+ * One replica of a ledger in a cluster: a database whose writes are ordered by Raft and applied on every member. With
+ * shards, a server has one instance for each shard that it holds ({@link ShardedMember}).
  *
- * <p>{@link #start} returns at once. The node then finds its way into a group ({@link LifecycleRunner}); until it is
- * in, {@link #database} throws and {@link #waitingFor} says why.
+ * <p>{@link #start} returns before the replica has a Raft group. {@link LifecycleRunner} then forms or joins one in the
+ * background. Until the replica serves, {@link #database} throws, and {@link #waitingFor} returns the reason.
  *
- * <p>Files: the database's, and {@code raft/} beside them with the Raft log, this member's id and {@link AppliedPoint}.
+ * <p>Besides the database's files, the data directory contains {@code raft/}, with the Raft log, this member's Raft
+ * peer ID and its {@link AppliedPoint}.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class RaftMember implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftMember.class);
 
-    private static final long UPKEEP_MILLIS = 1_000;
-    private static final long ROUND_MILLIS = 200;
+    private static final long MAINTENANCE_INTERVAL_MILLIS = 1_000;
+    private static final long LIFECYCLE_PAUSE_MILLIS = 200;
 
     final DiskMonitor disk;
     final ProposalMerger merger;
@@ -99,16 +100,20 @@ public final class RaftMember implements AutoCloseable {
     private final SnapshotInstaller snapshotInstaller;
     private final FaultMonitor faultMonitor;
     private final UnreachableFollowerLogger unreachableFollowers = new UnreachableFollowerLogger();
-    private final LogPurger purge;
+    private final LogPurger logPurger;
     private final ErasureTracker erasureTracker;
     private final RequestForwarder forwarder;
-    private final MemberRequestHandler answers;
+    private final MemberRequestHandler requestHandler;
     private final MemberThreads threads;
 
     private volatile BlockDb database;
     private volatile @Nullable LedgerStateMachine stateMachine;
 
-    /** @param initializer prepares the ledger before this member forms a new cluster */
+    /**
+     * Opens the replica's database and wires its components together, without starting them.
+     *
+     * @param initializer prepares the ledger before this member forms a new cluster
+     */
     RaftMember(RaftHost host, int shard, MemberConfig config, LedgerInitializer initializer) throws IOException {
         this.threads = new MemberThreads(host.threads);
         Executor workers = threads.workers;
@@ -161,10 +166,10 @@ public final class RaftMember implements AutoCloseable {
         this.faultMonitor = new FaultMonitor(
                 host, config, group, channels, proposer, disk, snapshotInstaller, workers, this::engine, this::applied);
         this.clocks = new ClockSkewMonitor(host, group, peerDirectory, workers);
-        this.purge = new LogPurger(host, group, proposer, () -> stateMachine, host.files.copiesOf(shard), workers);
-        this.erasureTracker = new ErasureTracker(group, channels, workers, this::engine, () -> stateMachine, purge);
-        this.answers = new MemberRequestHandler(
-                this, awaitedCommits, membership, divergenceDetector, keys, erasureTracker, purge);
+        this.logPurger = new LogPurger(host, group, proposer, () -> stateMachine, host.files.copiesOf(shard), workers);
+        this.erasureTracker = new ErasureTracker(group, channels, workers, this::engine, () -> stateMachine, logPurger);
+        this.requestHandler = new MemberRequestHandler(
+                this, awaitedCommits, membership, divergenceDetector, keys, erasureTracker, logPurger);
         this.database = open();
         try {
             host.files.open(shard);
@@ -181,15 +186,18 @@ public final class RaftMember implements AutoCloseable {
     /** Prepares the ledgers of a new cluster. */
     @FunctionalInterface
     interface LedgerInitializer {
-        /** This server forms the cluster next. */
+        /**
+         * Prepares the ledgers on the founding server, just before it forms the cluster. {@code first} is its replica
+         * of shard 0.
+         */
         void initializeLedger(RaftMember first) throws IOException;
 
-        /** Another server is about to form it. */
+        /** Does this server's share of the preparation while another server is about to form the cluster. */
         default void assist() throws IOException {}
     }
 
     ServerServiceDefinition service() {
-        return MemberService.define(answers, threads.workers);
+        return MemberService.define(requestHandler, threads.workers);
     }
 
     RaftHost host() {
@@ -208,24 +216,27 @@ public final class RaftMember implements AutoCloseable {
         return database.engine();
     }
 
-    /** How far this member has applied the log; null before the first entry. */
+    /** Returns the last Raft entry that this replica has applied, or null before the first one. */
     @Nullable
     AppliedPoint applied() {
         LedgerStateMachine machine = stateMachine;
         return machine == null ? null : machine.applied();
     }
 
-    /** Whether this member has a key that verifiers can follow. */
+    /** Returns whether this member has a signing key that verifiers can trace back to an older key. */
     boolean canSign() {
         return keys.canSign();
     }
 
-    /** As {@link MemberKeys#warning}. */
+    /** Returns what an operator must do about this member's signing keys, or an empty string if nothing is needed. */
     String keyWarning() {
         return keys.warning();
     }
 
-    /** Whether this member would keep the lead if it got it. */
+    /**
+     * Returns whether this member is fit to be the leader: it accepts writes, its clock and disk are healthy, and it is
+     * neither stalled nor fetching blocks.
+     */
     boolean canLead() {
         LedgerStateMachine machine = stateMachine;
         return !proposer.refuses()
@@ -238,14 +249,14 @@ public final class RaftMember implements AutoCloseable {
         return group;
     }
 
-    /** The database, also before this member serves. */
+    /** Returns the local database. Unlike {@link #database}, this also works before the member serves. */
     public BlockDb openDatabase() {
         return database;
     }
 
-    /** How the duties of this replica are doing, besides those of its database. */
+    /** Returns the status of this replica's background tasks for replication, excluding those of its database. */
     public List<DutyStatus> duties() {
-        DutyStatus purging = purge.duty().status();
+        DutyStatus purging = logPurger.duty().status();
         return group.shard() == 0 ? List.of(purging, host.generations.duty.status()) : List.of(purging);
     }
 
@@ -262,7 +273,7 @@ public final class RaftMember implements AutoCloseable {
                 directory,
                 host.threads.decoders,
                 new ApplyDispatcher(proposer, merger, reads, divergenceDetector, snapshotInstaller, faultMonitor),
-                purge::applied,
+                logPurger::applied,
                 snapshotInstaller.isUnfinished());
         stateMachine = machine;
         reads.reached(-1);
@@ -270,9 +281,9 @@ public final class RaftMember implements AutoCloseable {
     }
 
     /**
-     * Starts a member, and returns before it belongs to a cluster.
+     * Starts a member of an unsharded cluster. Returns before the member has formed or joined the cluster.
      *
-     * @throws IOException if the database cannot be opened, or the port is taken
+     * @throws IOException if the database cannot be opened, or the Raft port is in use
      */
     public static RaftMember start(MemberConfig config) throws IOException {
         RaftHost host = new RaftHost(config, ShardSettings.ONE_LEDGER);
@@ -288,30 +299,33 @@ public final class RaftMember implements AutoCloseable {
     }
 
     void begin() {
-        threads.repeat(ROUND_MILLIS, lifecycle::round);
-        threads.everyInWorker(UPKEEP_MILLIS, this::tick);
-        threads.everyInWorker(UPKEEP_MILLIS, () -> clocks.tick(lifecycle.serves()));
+        threads.repeat(LIFECYCLE_PAUSE_MILLIS, lifecycle::round);
+        threads.everyInWorker(MAINTENANCE_INTERVAL_MILLIS, this::tick);
+        threads.everyInWorker(MAINTENANCE_INTERVAL_MILLIS, () -> clocks.tick(lifecycle.serves()));
         faultMonitor.watchDisk(threads, host.probe);
-        threads.everyInWorker(UPKEEP_MILLIS, this::maintainKeys);
-        threads.everyInWorker(UPKEEP_MILLIS, this::stepDownIfUnhealthy);
-        threads.everyInWorker(UPKEEP_MILLIS, forwarder::tick);
-        threads.everyInWorker(UPKEEP_MILLIS, gate::tick);
-        threads.everyInWorker(UPKEEP_MILLIS, () -> host.breaks.share(this));
-        threads.everyInWorker(UPKEEP_MILLIS, divergenceDetector::checkLeader);
+        threads.everyInWorker(MAINTENANCE_INTERVAL_MILLIS, this::maintainKeys);
+        threads.everyInWorker(MAINTENANCE_INTERVAL_MILLIS, this::stepDownIfUnhealthy);
+        threads.everyInWorker(MAINTENANCE_INTERVAL_MILLIS, forwarder::tick);
+        threads.everyInWorker(MAINTENANCE_INTERVAL_MILLIS, gate::tick);
+        threads.everyInWorker(MAINTENANCE_INTERVAL_MILLIS, () -> host.breaks.share(this));
+        threads.everyInWorker(MAINTENANCE_INTERVAL_MILLIS, divergenceDetector::checkLeader);
         if (group.shard() == 0) {
-            threads.everyInWorker(UPKEEP_MILLIS, host.generations.duty::attempt);
+            threads.everyInWorker(MAINTENANCE_INTERVAL_MILLIS, host.generations.duty::attempt);
         }
-        threads.everyInWorker(UPKEEP_MILLIS, () -> faultMonitor.repair(lifecycle.serves(), this::halt));
+        threads.everyInWorker(MAINTENANCE_INTERVAL_MILLIS, () -> faultMonitor.repair(lifecycle.serves(), this::halt));
     }
 
-    /** Founds the ledger of a new cluster as that of a single server. */
+    /** Writes the genesis block of an empty ledger, by briefly opening the directory as a standalone database. */
     private void createGenesis() throws IOException {
         if (database.engine().head() == null) {
             whileClosed(first -> BlockDb.open(config.directory(), options).close());
         }
     }
 
-    /** Closes the database while something else writes to its directory. Only before this member has a group. */
+    /**
+     * Closes the database, runs {@code work} with exclusive use of the data directory, and reopens the database.
+     * Allowed only before this member has a Raft group.
+     */
     void whileClosed(LedgerInitializer work) throws IOException {
         database.close();
         try {
@@ -324,7 +338,7 @@ public final class RaftMember implements AutoCloseable {
 
     // ---- Once a second
 
-    /** The part that never waits. */
+    /** Runs the checks that are due once a second and do not block, such as expiring overdue proposals. */
     private void tick() {
         proposer.abandonOverdue();
         snapshotInstaller.tick();
@@ -333,7 +347,7 @@ public final class RaftMember implements AutoCloseable {
             divergenceDetector.tick();
             reads.tick();
             unreachableFollowers.check(group.followers(), group::isLost);
-            purge.tick();
+            logPurger.tick();
         }
     }
 
@@ -343,14 +357,17 @@ public final class RaftMember implements AutoCloseable {
         }
     }
 
-    /** A leader with a full or slow disk would hold up the writes of all members. */
+    /**
+     * Transfers leadership if this member is the leader but unfit for it. A leader with a full or slow disk would delay
+     * the writes of all members.
+     */
     private void stepDownIfUnhealthy() {
         if (group.isElected() && !canLead()) {
             membership.giveUpLead(disk.hangs());
         }
     }
 
-    /** Stops serving and voting until the process ends, and keeps what is on disk. */
+    /** Stops serving and voting until the process ends. The files on disk are kept. */
     void halt(IOException reason) {
         lifecycle.stop(String.valueOf(reason.getMessage()));
         faultMonitor.fail(reason);
@@ -361,64 +378,74 @@ public final class RaftMember implements AutoCloseable {
         }
     }
 
-    /** Proposes, because this member leads. */
+    /**
+     * Appends a proposal to the Raft log on the leader. Rejects it if the disk hangs or is nearly full, or if this
+     * member is paused.
+     */
     SubmitOutcome submit(byte[] proposal) {
-        // A member that pauses takes empty proposals, so that a majority can still confirm it.
-        boolean pauses = !host.generations.pauseReason().isEmpty()
+        // A paused leader still accepts empty proposals, so that a quorum can confirm its leadership.
+        boolean paused = !host.generations.pauseReason().isEmpty()
                 || !config.clock().refusal().isEmpty();
-        if (disk.hangs() || (pauses && ProposalHeader.hasBatches(proposal))) {
+        if (disk.hangs() || (paused && ProposalHeader.hasBatches(proposal))) {
             return SubmitOutcome.NOT_APPENDED;
         }
         if (disk.hasRoom()) {
             return group.submit(proposal);
         }
-        // After a handover, the next leader can take the write.
+        // A former leader reports NOT_APPENDED, so that the write is retried at its successor.
         return group.isElected() ? SubmitOutcome.DISK_FULL : SubmitOutcome.NOT_APPENDED;
     }
 
-    /** Why this member takes no writes for the time being; empty if it does. */
+    /** Returns why this member temporarily rejects writes, or an empty string if it accepts them. */
     public String writeRefusal() {
         Throwable delay = delay();
         return delay == null ? config.clock().refusal() : String.valueOf(delay.getMessage());
     }
 
     /**
-     * Sets what adds the two parts of this server's {@code MemberCondition}. Each gives an empty text while all is
-     * well.
+     * Sets the suppliers of the application's fault and warning texts, which other members see in this server's
+     * {@code MemberCondition}. Each supplies an empty string while all is well.
      */
     public void reportCondition(Supplier<String> fault, Supplier<String> warning) {
         host.reportCondition(fault, warning);
     }
 
-    /** Sets what tells whether all members authenticate their clients. It gives null while that is not known. */
+    /**
+     * Sets the supplier that reports whether all members authenticate their clients. It supplies null while that is
+     * unknown.
+     */
     public void reportAuthentication(Supplier<@Nullable Boolean> isOn) {
         host.breaks.authenticates = isOn;
     }
 
     /**
-     * Asks the program that runs another member, which answers with what it gave to {@link #answerWith}. The future
-     * fails if there is no such member, or no answer.
+     * Sends an application-level request to another member, where the handler set by {@link #answerWith} processes it.
+     * The future fails if there is no such member, or no response arrives.
      */
-    public CompletableFuture<byte[]> ask(String nodeId, byte[] question) {
-        return forwarder.forward(nodeId, question);
+    public CompletableFuture<byte[]> ask(String nodeId, byte[] request) {
+        return forwarder.forward(nodeId, request);
     }
-
-    /** Sets what answers the questions of other members. It must not block. */
-    public void answerWith(Function<byte[], CompletableFuture<byte[]>> handler) {
-        answers.answerWith(handler);
-    }
-
-    /** What this member says of itself. */
-    MemberInfo info() {
-        return answers.info();
-    }
-
-    // ---- What the server and programs use
 
     /**
-     * The database of this member. Reads answer from what this member has applied; writes go to the whole cluster.
+     * Sets the handler for the application-level requests that other members send with {@link #ask}. The handler must
+     * not block.
+     */
+    public void answerWith(Function<byte[], CompletableFuture<byte[]>> handler) {
+        requestHandler.answerWith(handler);
+    }
+
+    /** Returns the status that this member reports to its peers. */
+    MemberInfo info() {
+        return requestHandler.info();
+    }
+
+    // ---- API for the server and for embedding applications
+
+    /**
+     * Returns this member's database. Reads see what this member has applied, and writes are replicated to the whole
+     * cluster.
      *
-     * @throws IllegalStateException if this member does not belong to a cluster yet
+     * @throws IllegalStateException if this member does not serve now; {@link #waitingFor} gives the reason
      */
     public BlockDb database() {
         String reason = waitingFor();
@@ -432,7 +459,7 @@ public final class RaftMember implements AutoCloseable {
         return lifecycle.state();
     }
 
-    /** What this member waits for before it serves; empty once it does. */
+    /** Returns what this member is waiting for before it can serve, or an empty string if it serves. */
     public String waitingFor() {
         String reason = host.generations.pauseReason();
         MemberState state = lifecycle.state();
@@ -446,7 +473,10 @@ public final class RaftMember implements AutoCloseable {
         return host.forks.explain(reason);
     }
 
-    /** Why this member does not serve, cannot apply writes or is not up to date; empty if it is well. */
+    /**
+     * Returns why this member does not serve, cannot apply writes or is not up to date, or an empty string if it is
+     * healthy.
+     */
     public String problem() {
         Throwable cause = failure() != null ? failure() : delay();
         if (cause != null) {
@@ -460,42 +490,51 @@ public final class RaftMember implements AutoCloseable {
     }
 
     /**
-     * As {@link #problem}, or why this member still needs the others for something else. Empty if the next one may
-     * stop.
+     * Returns why this member is not ready, or an empty string if a rolling restart may stop the next member. Besides
+     * any {@link #problem}, the member may still need another member to introduce its signing key.
      */
     public String notReadyReason() {
         String problem = problem();
         return problem.isEmpty() && !keys.isSettled() ? "waiting for another member to introduce its key" : problem;
     }
 
-    /** How often the watchdog has opened new connections. */
+    /** Returns how many times the stall watchdog has reopened the connections to the other members. */
     public long reconnects() {
         return faultMonitor.reconnects();
     }
 
-    /** How often the watchdog has restarted this member's part of the group. */
+    /** Returns how many times the stall watchdog has restarted Raft for this replica. */
     public long restarts() {
         return faultMonitor.restarts();
     }
 
-    /** Why this member has left its group until it is restarted, or null. */
+    /**
+     * Returns the fatal error that took this member out of its Raft group until the process is restarted, or null if
+     * there is none.
+     */
     public @Nullable Throwable failure() {
         return faultMonitor.failure();
     }
 
-    /** Why this member cannot apply writes now, although it keeps trying; null if it can. */
+    /**
+     * Returns the temporary error, such as a full disk, that keeps this member from applying writes, or null if there
+     * is none. The member keeps retrying.
+     */
     public @Nullable Throwable delay() {
         return faultMonitor.delay();
     }
 
-    /** Which members' clocks differ too much from this member's; empty if none do. */
+    /**
+     * Returns a warning that names the members whose clocks differ too much from this member's, or an empty string if
+     * there are none.
+     */
     public String clockWarning() {
         return clocks.warning();
     }
 
     /**
-     * A checkpoint with the signatures of a majority of the members. It covers what this member has applied: wait for
-     * {@link #awaitCurrent} first to have it cover all writes that were completed before.
+     * Returns a checkpoint signed by a majority of the members, which covers what this member has applied. To cover all
+     * previously acknowledged writes, wait for {@link #awaitCurrent} first.
      *
      * @throws io.blockdb.db.CannotSignException if a majority cannot sign
      */
@@ -504,87 +543,102 @@ public final class RaftMember implements AutoCloseable {
     }
 
     /**
-     * A checkpoint of at least some blocks, which this member has. It has that many signatures, or those of a majority.
+     * Returns a cosigned checkpoint that covers at least {@code blocks} blocks, which this member must already have.
+     * The checkpoint has at least the signatures of a majority, and {@code signatures} of them if that many members can
+     * sign.
      */
     public Checkpoint cosignedCheckpoint(long blocks, int signatures) throws IOException {
         return signer.covering(database(), blocks, signatures);
     }
 
-    /** As {@link #cosignedCheckpoint()}, for a checkpoint that this member has signed. */
+    /** Adds the signatures of at least a majority of the members to a checkpoint that this member has signed. */
     public Checkpoint cosigned(Checkpoint own) throws IOException {
         return signer.collectAll(own);
     }
 
-    /** Completes once this member has applied everything that was committed anywhere before the call. */
+    /**
+     * Returns a read barrier for linearizable reads: the future completes once this member has applied everything that
+     * was committed before the call.
+     */
     public CompletableFuture<Void> awaitCurrent() {
         return reads.awaitCurrent();
     }
 
     /**
-     * How long ago this member last had applied everything that was committed; {@link Long#MAX_VALUE} if it never had.
+     * Returns the milliseconds since this member was last known to have applied every committed entry, or
+     * {@link Long#MAX_VALUE} if it never was.
      */
     public long lagMillis() {
         return reads.lagMillis();
     }
 
-    /** Whether this member leads the cluster and takes proposals. */
+    /** Returns whether this member is the leader and is ready to accept proposals. */
     public boolean isLeader() {
         return group.leads();
     }
 
-    /** The generation of the cluster; 0 until this server belongs to one. */
+    /**
+     * Returns the cluster's generation, which increases each time that a recovery forms a new cluster from the ledger,
+     * or 0 until this server belongs to a cluster.
+     */
     public long generation() {
         return host.generations.generation();
     }
 
-    /** Name of the leader, or an empty text if this member knows none. */
+    /** Returns the leader's node ID, or an empty string if no leader is known. */
     public String leaderId() {
         return group.leaderId();
     }
 
     /**
-     * All members, this one first. Works without a majority, and takes at most about a second: a member that does not
-     * answer is listed with what is known of it.
+     * Queries all members and returns their status, with this member first. Needs no quorum, and takes at most about a
+     * second. A member that does not respond is listed with its last known status.
      */
     public List<MemberStatus> members() {
         return peerDirectory.members();
     }
 
-    /** As {@link #members}, at once and a few seconds old. */
+    /**
+     * Returns the cached result of the last {@link #members} call without blocking. It is normally a few seconds old.
+     */
     public List<MemberStatus> recentMembers() {
         return peerDirectory.newest();
     }
 
     /**
-     * Waits until all members that answer have overwritten an erased value and deleted it from their Raft logs, or
-     * until the time is over. Returns how far each member is.
+     * Waits until all reachable members have overwritten an erased value and purged it from their Raft logs, or until
+     * the timeout expires. Returns each member's progress.
      *
      * @param erasure the result of {@link BlockDb#erase} on this member
      */
-    public List<MemberErasure> awaitErased(Commit erasure, Duration patience) {
-        return erasureTracker.await(erasure.sequence() + erasure.entries() - 1, patience.toMillis());
+    public List<MemberErasure> awaitErased(Commit erasure, Duration timeout) {
+        return erasureTracker.await(erasure.sequence() + erasure.entries() - 1, timeout.toMillis());
     }
 
     /**
-     * Adds a running server to the cluster, and returns when the change is committed. Adding a member again under the
-     * same address succeeds.
+     * Adds a running server to the cluster, and returns when the change is committed. Adding an existing member under
+     * the same address succeeds without effect.
      *
-     * @throws MemberRefusedException if the server cannot be added, and why
+     * @throws MemberRefusedException if the server cannot be added; the message gives the reason
      */
     public void add(String nodeId, String raftAddress) throws IOException {
         membership.add(nodeId, raftAddress);
     }
 
     /**
-     * Removes a member, and returns when the change is committed. If it leads, it hands over first.
+     * Removes a member, and returns when the change is committed. If that member is the leader, it first transfers
+     * leadership.
      *
-     * @throws MemberRefusedException if the member cannot be removed, and why
+     * @throws MemberRefusedException if the member cannot be removed; the message gives the reason
      */
     public void remove(String nodeId) throws IOException {
         membership.remove(nodeId);
     }
 
-    /** Hands over the lead if this member has it, leaves the cluster running, and closes the database. */
+    /**
+     * Transfers leadership if this member is the leader, stops Raft, and closes the database. The member stays in the
+     * cluster's configuration.
+     */
     @Override
     public void close() throws IOException {
         host.close();
@@ -602,7 +656,7 @@ public final class RaftMember implements AutoCloseable {
     }
 
     void stopThreads() {
-        purge.duty().cancel();
+        logPurger.duty().cancel();
         threads.stop();
         channels.closeStreams();
         threads.awaitWorkers();

@@ -17,14 +17,18 @@ import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.thirdparty.io.netty.util.internal.PlatformDependent;
 
-/** How Ratis is set up, and why it differs from its defaults. */
+/** Builds the Ratis configuration. The comments explain each departure from the defaults of Ratis. */
 final class RaftSettings {
-    /** Direct memory that the connections need at least. */
+    /** The minimum direct memory, in bytes, that the network connections need. */
     private static final long NETWORK_BYTES = 32L << 20;
 
     private RaftSettings() {}
 
-    /** @throws IOException if the JVM has no room for the write buffers of so many Raft logs */
+    /**
+     * Checks that the JVM allows enough direct memory for the write buffers of {@code logs} Raft logs.
+     *
+     * @throws IOException if the limit on direct memory is too low
+     */
     static void requireMemory(int logs) throws IOException {
         LogMemory each = LogMemory.ofShards(logs);
         long needed = NETWORK_BYTES + logs * each.writeBufferBytes() + each.longestEntryBytes();
@@ -46,50 +50,51 @@ final class RaftSettings {
         properties.set(
                 PatchedRpc.HEARTBEAT, String.valueOf(config.times().heartbeat().toMillis()));
         Duration election = config.times().election();
-        // The members wait for different times around the one that is set, so that they rarely stand against each
-        // other.
-        // The more these differ, the longer the cluster has no leader.
+        // Election timeouts are randomised by 20 % around the configured value, so that split votes are rare. A wider
+        // range would leave the cluster without a leader for longer.
         set(properties, "rpc.timeout.min", 4 * election.toMillis() / 5 + "ms");
         set(properties, "rpc.timeout.max", 6 * election.toMillis() / 5 + "ms");
-        // A leader that has lost its majority is no candidate for so long. If it has the longest log, nobody else may
-        // win.
+        // A leader that has lost its quorum waits this long before it becomes a candidate. Keep the wait short: if that
+        // member has the longest log, no other member may be able to win.
         set(properties, "leaderelection.leader.step-down.wait-time", 2 * election.toMillis() + "ms");
-        // Otherwise Ratis appends a second entry after each commit, to note the commit index.
+        // Otherwise Ratis appends a metadata entry after each commit, only to record the commit index.
         set(properties, "log.log-metadata.enabled", "false");
         set(properties, "log.appender.buffer.byte-limit", LogSegments.ENTRY_MAX);
         set(properties, "log.write.buffer.size", String.valueOf(memory.writeBufferBytes()));
         properties.setLong(PatchedRpc.REQUEST_BYTES, memory.requestBytes());
-        // Ratis would wait for room in this queue while it holds the lock of the log, which the threads of the
-        // connections need. A member whose disk hangs takes no entries instead.
+        // Make the log's write queue practically unbounded. Ratis would wait for capacity while it holds the log's
+        // lock, which the network threads need. Instead, a member whose disk hangs accepts no entries.
         set(properties, "log.queue.byte-limit", "2047MB");
         set(properties, "log.queue.element-limit", "65536");
         set(properties, "log.segment.size.max", String.valueOf(memory.segmentBytes()));
-        // At the start, Ratis fills the cache with this many files, whatever their size.
+        // At startup, Ratis loads this many log segments into its cache, whatever their size.
         set(properties, "log.segment.cache.num.max", "1");
         set(properties, "log.segment.cache.size.max", String.valueOf(memory.cacheBytes()));
-        // The threads that open and close the logs; 0 means one for each.
+        // The number of threads that open and close Raft logs; 0 means one thread per log.
         set(properties, "threadpool.proxy.size", memory.opensInParallel() ? "0" : "1");
-        // Members that are far behind fetch blocks, which they check, instead of files of Ratis.
+        // A member that is far behind fetches and verifies ledger blocks, instead of installing a Ratis snapshot.
         set(properties, "log.appender.install.snapshot.enabled", "false");
-        // A member that is away must not keep the others from deleting old entries.
+        // A member that is down must not prevent the others from purging old log entries.
         set(properties, "log.purge.upto.snapshot.index", "true");
         set(properties, "log.purge.gap", "1");
-        // How long the leader waits after each of a follower's errors in a row. A follower that returns after a long
-        // absence first refuses an entry, which is one more error. By default the leader then waits for up to 7.5 s.
+        // The leader's backoff after consecutive errors from a follower. A follower that returns after a long absence
+        // first rejects an entry, which counts as another error. By default the leader would then wait for up to 7.5 s.
         set(properties, "log.appender.retry.policy", "1ms,10, 100ms,1000000000");
-        // A follower answers after it has stored a whole request. If that takes longer than 3 s, it gets the same
-        // entries again.
+        // Limit the entries per AppendEntries request. A follower responds only after it has stored the whole request,
+        // and the leader resends the entries if that takes longer than 3 s.
         set(properties, "log.appender.buffer.element-limit", "256");
-        // One request at a time goes to a follower, and takes all entries that came meanwhile. By default Ratis
-        // gathers entries by sleeping for a millisecond before each request.
+        // Keep one AppendEntries request in flight per follower; the next request carries all entries that arrived
+        // meanwhile. By default Ratis batches by sleeping for a millisecond before each request.
         GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(properties, 1);
         set(properties, "log.appender.wait-time.min", "0ms");
-        // AppendQueue does this job. The queue of Ratis confirms a request unwritten if it begins like one that is
-        // queued.
+        // AppendQueue replaces Ratis's own append queue, which acknowledges a request without writing it if a queued
+        // request starts at the same index.
         set(properties, "log.append-entries.compose.enabled", "false");
-        // By default a JVM that pauses for a minute closes its server for good. A machine can be suspended for weeks.
+        // By default Ratis closes its server permanently after a JVM pause of a minute. A machine can be suspended for
+        // weeks.
         set(properties, "close.threshold", "36500d");
-        // No request is ever repeated under its id. The collector would copy each cached answer again and again.
+        // The retry cache is useless, because no request is retried under the same call ID. Cached replies would only
+        // be copied repeatedly by the garbage collector.
         set(properties, "retrycache.expirytime", "100ms");
         return properties;
     }
@@ -98,7 +103,10 @@ final class RaftSettings {
         properties.set("raft.server." + key, value);
     }
 
-    /** Ratis reads its directory as a list with commas, and would keep the logs somewhere else. */
+    /**
+     * Rejects a data directory whose path contains a comma. Ratis parses its storage directory as a comma-separated
+     * list, and would store the logs elsewhere.
+     */
     static void requireUsablePath(Path directory) throws IOException {
         RaftProperties properties = new RaftProperties();
         RaftServerConfigKeys.setStorageDir(

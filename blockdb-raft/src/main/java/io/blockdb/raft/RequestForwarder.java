@@ -16,20 +16,23 @@ import java.util.stream.IntStream;
 import org.apache.ratis.protocol.RaftPeer;
 
 /**
- * Carries the questions of the program that runs this member to another one. An answer may take long, but nobody waits
- * for a member that is silent and does not lead.
+ * Forwards application-level requests to another member. A response may take up to 30 seconds, but a request fails
+ * early if its target stops responding and is not the leader.
  *
- * <p>Threading: {@link #tick} in one thread at a time; {@link #forward} in any.
+ * <p>Threading: {@link #forward} is thread-safe. Only one thread at a time may call {@link #tick}.
  */
 final class RequestForwarder {
-    /** Longer than a question may wait for locks and for a commit. */
-    private static final long ANSWER_MILLIS = 30_000;
+    /**
+     * The timeout of a forwarded request. It exceeds the time that a request may spend waiting for locks and for a
+     * commit.
+     */
+    private static final long RESPONSE_TIMEOUT_MILLIS = 30_000;
 
     private final ReplicationGroup group;
     private final MemberChannels channels;
     private final PeerDirectory peerDirectory;
-    private final Map<Long, PendingRequest> open = new ConcurrentHashMap<>();
-    private final AtomicLong numbers = new AtomicLong();
+    private final Map<Long, PendingRequest> pending = new ConcurrentHashMap<>();
+    private final AtomicLong requestIds = new AtomicLong();
 
     private record PendingRequest(RaftPeer member, CompletableFuture<byte[]> answer) {}
 
@@ -39,35 +42,41 @@ final class RequestForwarder {
         this.peerDirectory = peerDirectory;
     }
 
-    /** As {@link RaftMember#ask}. */
-    CompletableFuture<byte[]> forward(String nodeId, byte[] question) {
+    /**
+     * Sends a request to the member named {@code nodeId}. The future fails if there is no such member, or no response
+     * arrives.
+     */
+    CompletableFuture<byte[]> forward(String nodeId, byte[] request) {
         RaftPeer member = group.find(nodeId);
         if (member == null) {
             return CompletableFuture.failedFuture(new IOException("the cluster has no member '" + nodeId + "'"));
         }
-        CompletableFuture<byte[]> answer = MemberService.ask(channels.to(member), question, ANSWER_MILLIS);
-        long number = numbers.incrementAndGet();
-        open.put(number, new PendingRequest(member, answer));
-        return answer.whenComplete((bytes, failure) -> open.remove(number));
+        CompletableFuture<byte[]> answer = MemberService.ask(channels.to(member), request, RESPONSE_TIMEOUT_MILLIS);
+        long number = requestIds.incrementAndGet();
+        pending.put(number, new PendingRequest(member, answer));
+        return answer.whenComplete((bytes, failure) -> pending.remove(number));
     }
 
-    /** Called once a second. May take seconds. */
+    /**
+     * Fails the pending requests to members that no longer respond, except those to the leader. Called once a second,
+     * and may block for seconds.
+     */
     void tick() {
-        Set<RaftPeer> asked = new HashSet<>();
-        open.values().forEach(question -> asked.add(question.member()));
-        asked.remove(group.leader());
-        for (RaftPeer member : asked) {
-            if (isSilent(member)) {
+        Set<RaftPeer> targets = new HashSet<>();
+        pending.values().forEach(request -> targets.add(request.member()));
+        targets.remove(group.leader());
+        for (RaftPeer member : targets) {
+            if (isUnreachable(member)) {
                 IOException silence = new IOException(Voter.nameOf(member.getId()) + " does not answer");
-                open.values().stream()
-                        .filter(question -> question.member().equals(member))
-                        .forEach(question -> question.answer().completeExceptionally(silence));
+                pending.values().stream()
+                        .filter(request -> request.member().equals(member))
+                        .forEach(request -> request.answer().completeExceptionally(silence));
             }
         }
     }
 
-    /** Asks twice, because a busy member may miss one call. */
-    private boolean isSilent(RaftPeer member) {
+    /** Returns whether a member fails two status requests in a row. A busy member may miss one. */
+    private boolean isUnreachable(RaftPeer member) {
         return IntStream.range(0, 2).allMatch(attempt -> peerDirectory.fetchInfo(member) == null);
     }
 }

@@ -16,17 +16,21 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forms the groups of the shards while a cluster is formed. The server with the best copy of a shard forms its group:
- * in a new or restored cluster that is one server for all, and after a recovery it may be another one for each.
+ * Forms the Raft groups of shards 1 and up while a cluster is being formed. The server with the best copy of a shard
+ * forms that shard's group. In a new or restored cluster, one server forms all groups. After a recovery, each shard may
+ * have a different founder.
  *
- * <p>This happens only while all peers answer and none belongs to a cluster. So a shard whose members are away is never
- * replaced by an older copy. The group of shard 0 comes last.
+ * <p>Groups are formed only while all peers respond and none belongs to a cluster, so an older copy never replaces a
+ * shard whose members are merely down. The group of shard 0 is formed last.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 final class ShardBootstrap {
-    /** The check reads the outcome of every transaction of a shard. */
-    private static final Duration CHECK = Duration.ofHours(1);
+    /**
+     * The timeout of the remote search for incomplete transactions, which reads the outcome of every transaction in a
+     * shard.
+     */
+    private static final Duration TRANSACTION_CHECK_TIMEOUT = Duration.ofHours(1);
 
     private final RaftHost host;
     private final Calls calls;
@@ -38,7 +42,7 @@ final class ShardBootstrap {
         this.local = local;
     }
 
-    /** Does this server's part while another one forms the cluster. */
+    /** Forms the groups of the shards whose best copy is on this server, while another server founds the cluster. */
     void assist() throws IOException {
         List<Integer> own = new ArrayList<>();
         for (int shard = 1; shard < host.settings.shards(); shard++) {
@@ -54,10 +58,11 @@ final class ShardBootstrap {
     }
 
     /**
-     * Returns once every shard but shard 0 has a group.
+     * Forms the remaining shard groups on the founding server, and reports incomplete transactions. On return, every
+     * shard except shard 0 has a group.
      *
      * @param first this server's replica of shard 0
-     * @throws IOException with the reason if that is not so yet
+     * @throws IOException if a shard cannot have a group yet; the message gives the reason
      */
     void complete(RaftMember first) throws IOException {
         List<MemberInfo> copies = new ArrayList<>(List.of(first.info()));
@@ -86,7 +91,10 @@ final class ShardBootstrap {
         return copy.nodeId().equals(host.config.nodeId());
     }
 
-    /** All checks come first, so that a refusal leaves no group half formed. */
+    /**
+     * Runs the founder check on each of the shards. Called before any of them forms its group, so that a rejection
+     * leaves none formed.
+     */
     private void check(List<Integer> shards) throws IOException {
         for (int shard : shards) {
             RaftMember member = host.member(shard);
@@ -106,7 +114,10 @@ final class ShardBootstrap {
         }
     }
 
-    /** The copy of a shard that forms its group, or has. Null while a server applies its former log. */
+    /**
+     * Returns the copy of a shard that has formed or will form the shard's group. Returns null while a server must
+     * first replay its Raft log from before the recovery, and does the replay if that is this server.
+     */
     private @Nullable MemberInfo best(int shard) throws IOException {
         List<MemberInfo> copies = copies(shard);
         if (copies.isEmpty()) {
@@ -149,7 +160,7 @@ final class ShardBootstrap {
         List<Holder> holders = new ArrayList<>();
         for (MemberInfo copy : copies) {
             Voter server = new Voter(copy.nodeId(), copy.details().peerId(), copy.raftAddress());
-            holders.add(isOwn(copy) ? local : calls.at(server, Holder.class, 0, CHECK));
+            holders.add(isOwn(copy) ? local : calls.at(server, Holder.class, 0, TRANSACTION_CHECK_TIMEOUT));
         }
         List<Long> entries =
                 copies.stream().map(copy -> copy.details().entries()).toList();

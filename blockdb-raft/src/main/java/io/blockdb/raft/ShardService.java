@@ -14,59 +14,62 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
 
 /**
- * An interface that every replica of every shard offers. A call goes to this server's replica if it has one, and
- * otherwise to another member. The interface must follow the rules of {@link Calls}.
+ * Routes calls of a Java interface to a replica of a given shard. A call runs on this server's replica if one serves,
+ * and otherwise goes to another member by RPC. The interface must follow the rules of {@link Calls}.
  *
- * <p>Threading: any thread. Calls block.
+ * <p>Threading: thread-safe. Calls block.
  *
- * @param <T> the interface
+ * @param <T> the interface that every replica implements
  */
 public final class ShardService<T> {
-    /** How long a call looks for a replica. */
+    /** How long a call keeps retrying to find a replica that serves the shard. */
     private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final Class<T> type;
     private final BiFunction<Integer, RaftMember, T> implementation;
-    private final Duration patience;
+    private final Duration timeout;
     private final LocalReplicas local;
     private final ShardLocator locator;
     private final Calls calls;
 
     /**
-     * A call of the interface.
+     * One invocation of the service's interface.
      *
      * @param <T> the interface
-     * @param <R> its result
+     * @param <R> the result type
      */
     @FunctionalInterface
     public interface Call<T, R> {
-        /** Makes the call. */
+        /** Invokes the interface on a local replica, or on the proxy of a remote one. */
         R on(T replica) throws IOException;
     }
 
     ShardService(
             Class<T> type,
             BiFunction<Integer, RaftMember, T> implementation,
-            Duration patience,
+            Duration timeout,
             LocalReplicas local,
             ShardLocator locator,
             Calls calls) {
         this.type = type;
         this.implementation = implementation;
-        this.patience = patience;
+        this.timeout = timeout;
         this.local = local;
         this.locator = locator;
         this.calls = calls;
     }
 
-    /** The same service for calls that wait another time for an answer. */
-    public ShardService<T> within(Duration other) {
-        return new ShardService<>(type, implementation, other, local, locator, calls);
+    /** Returns a view of this service whose remote calls have a different timeout. */
+    public ShardService<T> within(Duration newTimeout) {
+        return new ShardService<>(type, implementation, newTimeout, local, locator, calls);
     }
 
-    /** Answers the calls of other members for a shard, whenever this server holds it. */
+    /**
+     * Registers the RPC handler for a shard. It serves other members' calls whenever this server's replica of the shard
+     * does.
+     */
     void serve(int shard) {
         calls.serve(type, shard, Calls.proxy(type, (proxy, method, arguments) -> {
             RaftMember member = local.acquire(shard);
@@ -85,29 +88,29 @@ public final class ShardService<T> {
     }
 
     /**
-     * Makes a call that may run twice. If an answer is lost, another replica is asked.
+     * Makes an idempotent call. If a response is lost, the call is retried, possibly on another replica.
      *
-     * @throws NotServedException if no replica answers. The call may have run nevertheless
+     * @throws NotServedException if no replica responds. The call may have run nevertheless
      */
     public <R> R call(int shard, Call<T, R> call) throws IOException {
         return route(shard, true, call);
     }
 
     /**
-     * Makes a call that must not run twice.
+     * Makes a call at most once: it is retried only while it has certainly not run.
      *
-     * @throws NotServedException if it has reached no replica
-     * @throws OutcomeUnknownException if its answer is lost
+     * @throws NotServedException if the call has reached no replica
+     * @throws OutcomeUnknownException if the response is lost
      */
     public <R> R callOnce(int shard, Call<T, R> call) throws IOException {
         return route(shard, false, call);
     }
 
     /**
-     * Makes one attempt at a call to another member, which is the leader if that is known.
+     * Makes one attempt at a call to another member, preferably the shard's leader.
      *
-     * @throws NotServedException if it has reached no replica
-     * @throws OutcomeUnknownException if its answer is lost
+     * @throws NotServedException if the call has reached no replica
+     * @throws OutcomeUnknownException if the response is lost
      */
     public <R> R tryRemote(int shard, Call<T, R> call) throws IOException {
         List<Voter> holders = locator.holders(shard);
@@ -118,10 +121,10 @@ public final class ShardService<T> {
     }
 
     private <R> R callAt(Voter server, int shard, Call<T, R> call) throws IOException {
-        return locator.callWhileReachable(server, shard, holder -> call.on(calls.at(holder, type, shard, patience)));
+        return locator.callWhileReachable(server, shard, holder -> call.on(calls.at(holder, type, shard, timeout)));
     }
 
-    private <R> R route(int shard, boolean repeatable, Call<T, R> call) throws IOException {
+    private <R> R route(int shard, boolean idempotent, Call<T, R> call) throws IOException {
         long begin = System.nanoTime();
         String reason = "no member serves it";
         for (int attempt = 0;
@@ -138,7 +141,7 @@ public final class ShardService<T> {
                     return callAt(holders.get(attempt % holders.size()), shard, call);
                 }
             } catch (NotServedException | OutcomeUnknownException e) {
-                if (!repeatable && e instanceof OutcomeUnknownException) {
+                if (!idempotent && e instanceof OutcomeUnknownException) {
                     throw e;
                 }
                 reason = String.valueOf(e.getMessage());

@@ -44,20 +44,23 @@ import org.apache.ratis.util.FileUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a cluster with shards. It holds some of them, knows where the others are, and moves them while it leads
- * shard 0.
+ * A server in a sharded cluster. It holds replicas of some shards, tracks the locations of the others, and rebalances
+ * the shards while it is the leader of shard 0.
  *
- * <p>With read-only options it changes nothing in the data directory, and keeps the files of Raft in a temporary one.
- * It must then have all shards, and no peers.
+ * <p>With read-only options, the member changes nothing in the data directory, and keeps its Raft files in a temporary
+ * directory. It must then hold all shards and have no peers.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class ShardedMember implements AutoCloseable {
-    private static final Duration IDLE = Duration.ofSeconds(1);
-    private static final Duration BUSY = Duration.ofMillis(200);
+    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration BUSY_INTERVAL = Duration.ofMillis(200);
 
-    /** How long {@link #remove} waits. The request that asks for it has little more. */
-    private static final long REMOVE_NANOS = TimeUnit.SECONDS.toNanos(20);
+    /**
+     * How long {@link #remove} waits for shards to move. This is slightly less than the timeout of the client's
+     * request.
+     */
+    private static final long REMOVE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     private final Resources resources;
     private final @Nullable Path temporary;
@@ -68,35 +71,41 @@ public final class ShardedMember implements AutoCloseable {
     private final ShardLocator locator;
     private final Duties duties = new Duties();
 
-    /** Members whose removal was asked for here, and was not answered with success yet. */
+    /**
+     * The node IDs of members whose removal was requested at this server, and has not yet been reported as successful.
+     */
     private final Set<String> removing = ConcurrentHashMap.newKeySet();
 
     private volatile @Nullable ShardLayout layout;
 
-    /** Whether this member has once held all shards that it should. */
+    /** Whether this member has, at some time since startup, held all the shards that are planned for it. */
     private volatile boolean placed;
 
     /**
-     * Creates a member that does not run yet. All shards share the memory and the open files that the options give one
-     * database.
+     * Creates a member without starting it. All shards share the memory and file limits that the options specify for
+     * one database.
      *
-     * @throws IOException if the port is taken, or the JVM has too little direct memory
+     * @throws IOException if the Raft port is in use, or the JVM has too little direct memory
      */
     public ShardedMember(MemberConfig config, ShardSettings settings) throws IOException {
-        RaftSettings.requireMemory(settings.shards()); // Any member may come to hold all of them.
-        Options one = config.options();
-        // Each shard reports the settings that do not fit when it is opened.
-        Options fitted = HeapSizing.fit(one, HeapBudget.PROCESS.heap(), new ArrayList<>());
+        RaftSettings.requireMemory(settings.shards()); // Any member may come to hold every shard.
+        Options serverOptions = config.options();
+        // Discard the warnings: each shard reports the settings that exceed the heap when it is opened.
+        Options fitted = HeapSizing.fit(serverOptions, HeapBudget.PROCESS.heap(), new ArrayList<>());
         this.resources = new Resources(
                 fitted.pageCacheSize(),
-                Math.min(one.memtableSizeLimit() * one.memtablesMax(), HeapBudget.PROCESS.memtables()),
+                Math.min(
+                        serverOptions.memtableSizeLimit() * serverOptions.memtablesMax(),
+                        HeapBudget.PROCESS.memtables()),
                 Math.max(2, Runtime.getRuntime().availableProcessors() / 2));
-        Options each = one.withResources(resources)
-                .withOpenSegmentsMax(Math.max(4, one.openSegmentsMax() / settings.shards()))
-                .withOpenSstablesMax(Math.max(16, one.openSstablesMax() / settings.shards()));
-        this.temporary = one.readOnly() ? Files.createTempDirectory("blockdb-raft-") : null;
+        Options shardOptions = serverOptions
+                .withResources(resources)
+                .withOpenSegmentsMax(Math.max(4, serverOptions.openSegmentsMax() / settings.shards()))
+                .withOpenSstablesMax(Math.max(16, serverOptions.openSstablesMax() / settings.shards()));
+        this.temporary = serverOptions.readOnly() ? Files.createTempDirectory("blockdb-raft-") : null;
         try {
-            this.host = new RaftHost(config.at(temporary == null ? config.directory() : temporary, each), settings);
+            this.host =
+                    new RaftHost(config.at(temporary == null ? config.directory() : temporary, shardOptions), settings);
         } catch (IOException | RuntimeException e) {
             freeShared();
             throw e;
@@ -108,9 +117,9 @@ public final class ShardedMember implements AutoCloseable {
     }
 
     /**
-     * Starts all replicas, and returns that of shard 0 before it belongs to a cluster.
+     * Starts all local replicas, and returns the replica of shard 0 without waiting for it to form or join a cluster.
      *
-     * @throws IOException if a database cannot be opened, or was created with other settings
+     * @throws IOException if a database cannot be opened, or was created with other shard settings
      */
     public RaftMember start() throws IOException {
         try {
@@ -130,7 +139,7 @@ public final class ShardedMember implements AutoCloseable {
         }
     }
 
-    /** Frees what all replicas have shared. */
+    /** Releases the resources that all replicas share, and deletes the temporary Raft directory if there is one. */
     private void freeShared() throws IOException {
         resources.close();
         if (temporary != null) {
@@ -149,49 +158,53 @@ public final class ShardedMember implements AutoCloseable {
         return result(balancer.step(locator.refresh(), layout()), balancer.problem());
     }
 
-    /** Runs a duty about once a second, until this member is closed. */
+    /** Runs a background task about once a second, until this member is closed. */
     public void start(Duty duty) {
-        duties.add(duty.every(IDLE).retryAfter(IDLE, IDLE)).start();
+        duties.add(duty.every(IDLE_INTERVAL).retryAfter(IDLE_INTERVAL, IDLE_INTERVAL))
+                .start();
         duty.wake();
     }
 
     /**
-     * The result of a step of such a duty.
+     * Builds the result of one step of a background task that was started with {@link #start(Duty)}.
      *
-     * @param busy whether the next step should come sooner
-     * @param problem why a part of the work has been failing for long; null if none has
+     * @param busy whether more work is pending, so that the next step should run after 200 ms
+     * @param problem why some of the work has been failing for a long time; null if none has
      */
     public static StepResult result(boolean busy, @Nullable String problem) {
         if (problem != null) {
-            return new StepResult(DutyStatus.State.FAILING, BUSY, problem);
+            return new StepResult(DutyStatus.State.FAILING, BUSY_INTERVAL, problem);
         }
-        return busy ? StepResult.MORE.nextIn(BUSY) : StepResult.DONE;
+        return busy ? StepResult.MORE.nextIn(BUSY_INTERVAL) : StepResult.DONE;
     }
 
-    /** Sets what tells why no shard may erase in the background now. Until it is set, none does. */
+    /**
+     * Sets the supplier of a reason to pause background erasure in all shards, where null allows erasure. Erasure is
+     * paused until this method is called.
+     */
     public void pauseErasureWhile(Supplier<@Nullable String> reason) {
         local.pauseErasureWhile(reason);
     }
 
-    /** How the duties that concern all shards are doing. */
+    /** Returns the status of the background tasks that span all shards. */
     public List<DutyStatus> duties() {
         return duties.status();
     }
 
-    /** Runs tasks that may block. It has a thread for each. */
+    /** Returns an executor for tasks that may block. Its thread pool is unbounded. */
     public Executor workers() {
         return workers;
     }
 
-    /** The number of shards. */
+    /** Returns the number of shards in the cluster. */
     public int count() {
         return host.settings.shards();
     }
 
     /**
-     * The ledgers of the shards.
+     * Returns the shard layout, which identifies the ledger of each shard.
      *
-     * @throws NotServedException until this server has founded or copied shard 0
+     * @throws NotServedException until this server has created or copied shard 0
      */
     public ShardLayout layout() throws IOException {
         ShardLayout known = layout;
@@ -207,55 +220,62 @@ public final class ShardedMember implements AutoCloseable {
     }
 
     /**
-     * Offers an interface on every replica of this server, and returns the way to call it on any shard. All members
-     * must offer the same interfaces.
+     * Serves an RPC interface on every replica of this server, and returns a client that calls it on any shard. All
+     * members must offer the same interfaces.
      *
-     * @param patience how long a caller waits for another member
-     * @param implementation makes the implementation for one call, from the number of a shard and its replica
+     * @param timeout the timeout of a call to another member
+     * @param implementation creates the implementation for one call, from a shard number and the local replica of that
+     *     shard
      */
     public <T> ShardService<T> offer(
-            Class<T> type, Duration patience, BiFunction<Integer, RaftMember, T> implementation) {
-        ShardService<T> service = new ShardService<>(type, implementation, patience, local, locator, calls);
+            Class<T> type, Duration timeout, BiFunction<Integer, RaftMember, T> implementation) {
+        ShardService<T> service = new ShardService<>(type, implementation, timeout, local, locator, calls);
         IntStream.range(0, count()).forEach(service::serve);
         return service;
     }
 
-    /** This server's replica of a shard in whatever state, or null. */
+    /** Returns this server's replica of a shard, whether or not it serves, or null if the server holds none. */
     public @Nullable RaftMember held(int shard) {
         return host.member(shard);
     }
 
-    /** This server's replica of a shard if it takes requests, or null. It may move away a moment later. */
+    /**
+     * Returns this server's replica of a shard if it accepts requests, and otherwise null. The replica is not pinned,
+     * and may move away at any time.
+     */
     public @Nullable RaftMember serving(int shard) {
         return local.serving(shard);
     }
 
-    /** As {@link #serving}. Unless the result is null, the replica waits for {@link #release} before it moves away. */
+    /**
+     * Returns and pins this server's replica of a shard, or returns null if no local replica accepts requests. A move
+     * of a pinned replica waits up to 10 seconds for {@link #release}.
+     */
     public @Nullable RaftMember acquire(int shard) {
         return local.acquire(shard);
     }
 
-    /** Ends the use that {@link #acquire} has begun. */
+    /** Unpins the replica that {@link #acquire} returned. */
     public void release(int shard) {
         local.release(shard);
     }
 
-    /** Asks all servers for the state of their replicas. Takes up to a second. */
+    /** Queries all servers for the state of their replicas. Blocks for up to a second. */
     public ClusterTopology topology() {
         return locator.refresh();
     }
 
-    /** The newest {@link #topology}. It is about a second old. */
+    /** Returns the cached result of the last {@link #topology} query, which is about a second old. */
     public ClusterTopology lastTopology() {
         return locator.newest();
     }
 
     /**
-     * Why the next member may not be stopped yet; empty if this one holds and follows all that it should.
+     * Returns why this member is not ready, or an empty string if a rolling restart may stop the next member.
      *
-     * <p>That is each shard that has this member as a voter, also under an id that it has lost. After its start it is
-     * also each shard that is planned for it. Later moves do not count, or a change of the members would make all
-     * unready at once.
+     * <p>The member must have a healthy replica of each shard that lists it as a voter, even under a Raft peer ID that
+     * it has lost. Until it is first ready, it also needs each shard that the placement plans for it. Later moves do
+     * not count, or one membership change would make all members unready at once.
      */
     public String notReadyReason() throws IOException {
         ClusterTopology topology = lastTopology();
@@ -293,26 +313,26 @@ public final class ShardedMember implements AutoCloseable {
     /**
      * Removes a member, and returns when other members have taken over its shards.
      *
-     * @throws MemberRefusedException if it cannot be removed, and why
-     * @throws NotServedException if shards are still moving; the next call goes on waiting
+     * @throws MemberRefusedException if the member cannot be removed; the message gives the reason
+     * @throws NotServedException if shards are still moving; calling again continues the wait
      */
     public void remove(String nodeId) throws IOException {
         long begin = System.nanoTime();
         ClusterTopology topology = topology();
-        boolean goesOn = !ClusterTopology.names(topology.members(), nodeId)
+        boolean alreadyRemoved = !ClusterTopology.names(topology.members(), nodeId)
                 && (removing.contains(nodeId) || shardsOn(topology, nodeId) > 0);
-        if (!goesOn) {
+        if (!alreadyRemoved) {
             Objects.requireNonNull(host.member(0)).remove(nodeId);
         }
         removing.add(nodeId);
-        for (long left; (left = shardsOn(topology(), nodeId)) > 0; ) {
-            if (System.nanoTime() - begin > REMOVE_NANOS) {
+        for (long remainingShards; (remainingShards = shardsOn(topology(), nodeId)) > 0; ) {
+            if (System.nanoTime() - begin > REMOVE_TIMEOUT_NANOS) {
                 throw new NotServedException(
-                        "'" + nodeId + "' was removed, but " + left + " of its shards have not moved yet."
+                        "'" + nodeId + "' was removed, but " + remainingShards + " of its shards have not moved yet."
                                 + " Keep its server running, and repeat the request until it succeeds."
                                 + " 'cluster balance --plan' shows what the moves wait for, such as a member that is down");
             }
-            LockSupport.parkNanos(BUSY.toNanos());
+            LockSupport.parkNanos(BUSY_INTERVAL.toNanos());
         }
         removing.remove(nodeId);
     }
@@ -324,7 +344,7 @@ public final class ShardedMember implements AutoCloseable {
                 .count();
     }
 
-    /** Answers the calls in progress, hands over every lead, and closes all databases. */
+    /** Finishes the calls in progress, transfers the leadership of all shards, and closes all databases. */
     @Override
     public void close() throws IOException {
         duties.cancel();

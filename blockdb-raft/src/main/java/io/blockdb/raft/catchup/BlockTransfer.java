@@ -27,20 +27,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies blocks from one member to another. The receiver checks each block as if a stranger had sent it.
+ * Copies ledger blocks from one member to another. The receiver verifies each block as untrusted input.
  *
- * <p>After the blocks comes a message of 24 bytes: term, index and number of blocks of the {@link AppliedPoint} that
- * they reach. A block is always longer.
+ * <p>The stream ends with a 24-byte message: the term, index and block count of the {@link AppliedPoint} that the
+ * blocks reach. A block is always longer than that.
  */
 public final class BlockTransfer {
     private static final Logger LOG = LoggerFactory.getLogger(BlockTransfer.class);
     private static final int END_LENGTH = 3 * Long.BYTES;
 
-    private static final long ANSWER_MILLIS = 3_000;
+    private static final long RPC_TIMEOUT_MILLIS = 3_000;
 
     private BlockTransfer() {}
 
-    /** Sends the blocks from a height up to a point, and the point. */
+    /** Sends the blocks from {@code fromHeight} up to the point {@code to}, followed by that point. */
     public static void send(Engine engine, long fromHeight, AppliedPoint to, BlockSink sink) throws IOException {
         if (fromHeight > to.blocks()) {
             throw new MemberRefusedException(
@@ -62,9 +62,9 @@ public final class BlockTransfer {
     }
 
     /**
-     * Fails unless a ledger is the beginning of a member's.
+     * Checks that the local ledger is empty, or agrees with a member's ledger on all blocks that both have.
      *
-     * @throws MemberRefusedException if it is another ledger, or has another history
+     * @throws MemberRefusedException if the ledger IDs differ, or the histories have forked
      */
     public static void requireBeginningOf(MemberInfo member, MemberChannels channels, Engine engine)
             throws IOException {
@@ -81,7 +81,7 @@ public final class BlockTransfer {
                     + " directory if it contains data: 'blockdb-cli export' and 'import' can copy the records");
         }
         long blocks = Math.min(head.blocks(), member.blocks());
-        Hash other = Task.await(MemberService.state(channels.to(member.raftAddress()), blocks, ANSWER_MILLIS))
+        Hash other = Task.await(MemberService.state(channels.to(member.raftAddress()), blocks, RPC_TIMEOUT_MILLIS))
                 .lastHash();
         if (!other.equals(engine.pointAt(blocks).lastHash())) {
             throw new MemberRefusedException(
@@ -90,23 +90,26 @@ public final class BlockTransfer {
         }
     }
 
-    /** Where a ledger leaves that of a server, which may belong to another generation. */
+    /** Finds where the local ledger forks from that of another server, which may belong to another generation. */
     public static LedgerFork findFork(MemberInfo other, MemberChannels channels, Engine engine) throws IOException {
         Channel server = channels.toAnyCluster(other.raftAddress());
         return LedgerFork.find(
                 engine,
                 other.blocks(),
-                blocks -> Task.await(MemberService.state(server, blocks, ANSWER_MILLIS))
+                blocks -> Task.await(MemberService.state(server, blocks, RPC_TIMEOUT_MILLIS))
                         .lastHash());
     }
 
-    /** A question about a block. */
+    /** A predicate on a ledger block that may throw an {@link IOException}. */
     @FunctionalInterface
     public interface BlockTest {
         boolean passes(LedgerBlock block) throws IOException;
     }
 
-    /** The first block of a server, from a height on, that passes a test; null if none does. */
+    /**
+     * Streams a server's blocks from {@code fromHeight} on, and returns the first one that passes the test, or null if
+     * none does.
+     */
     public static @Nullable LedgerBlock find(Channel server, long fromHeight, BlockTest test) throws IOException {
         try (PrefetchedResponses messages = MemberService.blocks(server, fromHeight)) {
             for (byte[] message; (message = messages.next()) != null; ) {
@@ -123,16 +126,16 @@ public final class BlockTransfer {
     }
 
     /**
-     * Fetches what a ledger lacks; returns the point of the sender's log that it then has reached. Nothing else may
-     * change the ledger meanwhile.
+     * Fetches the blocks that the local ledger lacks, and returns the position in the sender's Raft log that the ledger
+     * has then reached. Nothing else may change the ledger meanwhile.
      *
-     * <p>The sender leaves out a value that is erased during the transfer, and its erasure may lie after the point.
-     * Entries up to the erasure could not be applied without the value, so the transfer goes on until it has the
-     * erasure.
+     * <p>The sender omits a value that is erased during the transfer, and the erasure may lie after that position. The
+     * Raft entries before the erasure could not be applied without the value, so the transfer is repeated until it
+     * includes the erasure.
      *
-     * @param others members that are asked if the source fails, for example at a damaged block. The source still sends
-     *     the end
-     * @param bytesPerSecond how fast blocks may come; 0: without a limit
+     * @param others the members to fetch from if the source fails, for example at a corrupt block. The final blocks and
+     *     the position still come from the source
+     * @param bytesPerSecond the rate limit; 0 for no limit
      */
     public static AppliedPoint fetch(
             MemberChannels channels, String source, Collection<String> others, Engine engine, long bytesPerSecond)
@@ -172,9 +175,14 @@ public final class BlockTransfer {
         }
     }
 
-    /** A server that follows no leader may hold another history. */
+    /**
+     * Returns whether the server at an address has a leader. A server without one may hold a forked history, so no
+     * blocks are fetched from it.
+     */
     private static boolean isMember(MemberChannels channels, String address) throws IOException {
-        return !MemberService.info(channels.to(address), ANSWER_MILLIS).leader().isEmpty();
+        return !MemberService.info(channels.to(address), RPC_TIMEOUT_MILLIS)
+                .leader()
+                .isEmpty();
     }
 
     private static AppliedPoint transfer(Channel from, Engine engine, long bytesPerSecond) throws IOException {
@@ -217,7 +225,7 @@ public final class BlockTransfer {
         }
     }
 
-    /** Number of blocks of a ledger. */
+    /** Returns the number of blocks in a ledger, including those that readers do not see yet. */
     public static long blocks(Engine engine) {
         LedgerPoint head = engine.head();
         return head == null ? 0 : head.blocks();

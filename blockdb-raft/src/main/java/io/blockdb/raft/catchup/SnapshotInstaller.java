@@ -22,19 +22,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches blocks for a member that the leader's log no longer reaches, and then restarts its part of the group at the
- * point that they reach.
+ * Replaces Raft's InstallSnapshot for a member whose next entries the leader has purged. It fetches the missing ledger
+ * blocks, and then restarts the replica's Raft instance at the log position that they reach.
  *
- * <p>Ratis could install that point as a snapshot. But it completes that only while the same leader keeps asking, and
- * it keeps an empty file of the old log. Either leaves the member stuck.
+ * <p>Ratis could install that position as a snapshot, but it completes the installation only while the same leader
+ * keeps requesting it, and it keeps an empty segment of the old log. Either leaves the member stuck.
  *
- * <p>The file {@code FETCHING} marks a transfer that has not ended, also after a crash. The ledger may then lack a
- * value whose erasure it does not have yet, so the member applies no entry.
+ * <p>The marker file {@code FETCHING} records an unfinished transfer across crashes. The ledger may then lack an erased
+ * value without having its erasure yet, so the member applies no Raft entries.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class SnapshotInstaller {
-    private static final String MARK = "FETCHING";
+    private static final String MARKER_FILE = "FETCHING";
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotInstaller.class);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long LONG_TRANSFER_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -48,8 +48,11 @@ public final class SnapshotInstaller {
     private final Supplier<@Nullable LedgerStateMachine> stateMachine;
     private final AtomicBoolean running = new AtomicBoolean();
 
-    /** Address of the member that has last asked for the transfer. A new member does not know the others yet. */
-    private volatile @Nullable String announcer;
+    /**
+     * The Raft address of the leader that last requested a transfer; null if none has. It is the fallback source,
+     * because a new member has no configuration yet.
+     */
+    private volatile @Nullable String requestingLeader;
 
     public SnapshotInstaller(
             ReplicationGroup group,
@@ -66,22 +69,25 @@ public final class SnapshotInstaller {
         this.stateMachine = stateMachine;
     }
 
-    /** Whether a transfer has begun and not ended, perhaps before this process. */
+    /** Returns whether a block transfer has begun and not finished, possibly before a restart. */
     public boolean isUnfinished() {
-        return Files.exists(directory.resolve(MARK));
+        return Files.exists(directory.resolve(MARKER_FILE));
     }
 
     public boolean isRunning() {
         return running.get();
     }
 
-    /** The leader at an address cannot send the entries that this member needs. Returns at once. */
+    /**
+     * Starts a block transfer in the background, because the leader at {@code leaderAddress} has purged the entries
+     * that this member needs.
+     */
     public void onInstallRequested(String leaderAddress) {
-        announcer = leaderAddress;
+        requestingLeader = leaderAddress;
         tick();
     }
 
-    /** Begins the transfer if the state machine waits for one. Called once a second. */
+    /** Starts a block transfer if the state machine is waiting for one and none is running. Called once a second. */
     public void tick() {
         LedgerStateMachine machine = stateMachine.get();
         if (machine != null && machine.awaitsBlocks() && running.compareAndSet(false, true)) {
@@ -90,7 +96,7 @@ public final class SnapshotInstaller {
     }
 
     private void run() {
-        String said = "";
+        String lastLoggedError = "";
         try {
             for (RaftGroupId id;
                     (id = group.id()) != null && !Thread.currentThread().isInterrupted(); ) {
@@ -98,9 +104,9 @@ public final class SnapshotInstaller {
                     fetch(id);
                     return;
                 } catch (IOException e) {
-                    if (!said.equals(e.getMessage())) {
-                        said = String.valueOf(e.getMessage());
-                        LOG.warn("blocks cannot be fetched yet: {}", said);
+                    if (!lastLoggedError.equals(e.getMessage())) {
+                        lastLoggedError = String.valueOf(e.getMessage());
+                        LOG.warn("blocks cannot be fetched yet: {}", lastLoggedError);
                     }
                 }
                 LockSupport.parkNanos(RETRY_NANOS);
@@ -116,7 +122,7 @@ public final class SnapshotInstaller {
             return;
         }
         if (!isUnfinished()) {
-            DurableFile.replace(directory.resolve(MARK), new byte[0]);
+            DurableFile.replace(directory.resolve(MARKER_FILE), new byte[0]);
         }
         AppliedPoint before = machine.stopApplying();
         AppliedPoint point = fetchBlocks();
@@ -124,13 +130,13 @@ public final class SnapshotInstaller {
             if (point.index() >= 0 && (before == null || point.index() > before.index())) {
                 point.write(directory, id);
             }
-            Files.deleteIfExists(directory.resolve(MARK));
+            Files.deleteIfExists(directory.resolve(MARKER_FILE));
         });
     }
 
     /**
-     * What clients wrote during a long transfer comes faster as blocks than as entries of the log, so it is fetched
-     * too.
+     * Fetches blocks, in up to three passes while a pass takes at least a second. The writes made during a long pass
+     * arrive faster as blocks than as Raft entries.
      */
     private AppliedPoint fetchBlocks() throws IOException {
         for (int transfers = 1; ; transfers++) {
@@ -144,13 +150,16 @@ public final class SnapshotInstaller {
         }
     }
 
-    /** The leader has every erasure, so it sends the end. */
+    /**
+     * Returns the Raft address to fetch from. That must be the leader's, because only the leader is sure to have every
+     * erasure.
+     */
     private String source() throws IOException {
         RaftPeer leader = group.leader();
         if (leader != null && !group.isSelf(leader)) {
             return leader.getAddress();
         }
-        String last = announcer;
+        String last = requestingLeader;
         if (last == null || leader != null) {
             throw new IOException("waiting for another member to lead");
         }

@@ -10,27 +10,28 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of a group, as one entry of its log lists them.
+ * The configuration of a Raft group: its voters and vacancies, as one log entry lists them.
  *
- * <p>A <i>vacancy</i> is a member between the two steps of its replacement: its old id has gone, and its new one is not
- * added yet. It counts in no majority of Raft. In all other respects it is a member that is down, so it keeps its keys
- * and its shards.
+ * <p>A <i>vacancy</i> is a member between the two steps of its replacement: its old peer ID has been removed, and its
+ * new one is not added yet. It counts in no Raft quorum. In all other respects it is a member that is down, so it keeps
+ * its signing keys and its shards.
  *
- * <p>The vacancies must change in the same entry as the voters. So each voter carries them as its address for data
- * streams. BlockDB has no such streams, and older releases copy that field without reading it.
+ * <p>The vacancies must change atomically with the voters. They are therefore encoded in each voter's data stream
+ * address. BlockDB uses no Ratis data streams, and older releases copy that field without reading it.
  *
- * @param voters the members in Raft
- * @param vacancies each has a name, the address of its new server, and an id that no server has
+ * @param voters the voting members
+ * @param vacancies the members being replaced, each with its node ID, the address of its new server, and a placeholder
+ *     peer ID
  */
 public record GroupMembers(List<RaftPeer> voters, List<RaftPeer> vacancies) {
-    /** Reads the list of Ratis. */
+    /** Decodes the voters and vacancies from the peers of a Ratis configuration. */
     public static GroupMembers decode(Collection<RaftPeer> peers) {
         GroupMembers voters = new GroupMembers(List.copyOf(peers), List.of());
         List<RaftPeer> vacancies = peers.stream()
                 .flatMap(peer ->
                         Objects.toString(peer.getDataStreamAddress(), "").lines())
                 .map(line -> line.split(" ", 2))
-                // A leader of an older release fills a vacancy without deleting its line.
+                // Skip filled vacancies: a leader of an older release does not delete their lines.
                 .filter(words -> voters.find(words[1]) == null)
                 .map(words -> vacancy(words[1], words[0]))
                 .distinct()
@@ -38,7 +39,7 @@ public record GroupMembers(List<RaftPeer> voters, List<RaftPeer> vacancies) {
         return new GroupMembers(voters.voters, vacancies);
     }
 
-    /** The list for Ratis. */
+    /** Returns the peers for a Ratis configuration, with the vacancies encoded in each voter's data stream address. */
     List<RaftPeer> encode() {
         String lines = vacancies.stream()
                 .map(vacancy -> vacancy.getAddress() + " " + nameOf(vacancy))
@@ -57,12 +58,12 @@ public record GroupMembers(List<RaftPeer> voters, List<RaftPeer> vacancies) {
         return Voter.nameOf(member.getId());
     }
 
-    /** The voters, and then the vacancies. */
+    /** Returns the voters, followed by the vacancies. */
     public List<RaftPeer> all() {
         return Stream.concat(voters.stream(), vacancies.stream()).toList();
     }
 
-    /** The voter or the vacancy of a name, or null. */
+    /** Returns the voter or vacancy with a node ID, or null if there is none. */
     public @Nullable RaftPeer find(String nodeId) {
         return all().stream()
                 .filter(member -> nameOf(member).equals(nodeId))
@@ -70,23 +71,23 @@ public record GroupMembers(List<RaftPeer> voters, List<RaftPeer> vacancies) {
                 .orElse(null);
     }
 
-    /** This list without the member of a name. */
+    /** Returns a copy without the voter or vacancy that has this node ID. */
     public GroupMembers without(String nodeId) {
         return new GroupMembers(except(voters, nodeId), except(vacancies, nodeId));
     }
 
-    /** This list with one more voter, which fills the vacancy of its name. */
+    /** Returns a copy with an additional voter, which replaces any vacancy with the same node ID. */
     public GroupMembers withVoter(RaftPeer voter) {
         return new GroupMembers(plus(voters, voter), except(vacancies, nameOf(voter)));
     }
 
-    /** This list with a vacancy in place of a voter. */
+    /** Returns a copy in which a voter has become a vacancy, whose new server is at {@code newAddress}. */
     public GroupMembers withVacancy(RaftPeer voter, String newAddress) {
         String nodeId = nameOf(voter);
         return new GroupMembers(except(voters, nodeId), plus(vacancies, vacancy(nodeId, newAddress)));
     }
 
-    /** How many ids vote in only one of two lists. */
+    /** Returns how many peers are voters in exactly one of the two configurations. */
     long changedVoters(GroupMembers other) {
         long common = voters.stream().filter(other.voters::contains).count();
         return voters.size() + other.voters.size() - 2 * common;

@@ -57,70 +57,90 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The ledger as Ratis sees it: applies each committed entry of the log to the engine.
+ * The Raft state machine: applies each committed log entry to the storage engine.
  *
- * <p>A block's position is the group's id, the term and the index of its entry. So the ledger itself says how far the
- * log was applied, and after a restart no entry is applied twice.
+ * <p>Each block records the group ID, term and index of its Raft entry. The ledger itself therefore tracks the applied
+ * index, and no entry is applied twice after a restart. A Ratis snapshot is only an {@link AppliedPoint} up to which
+ * the ledger is synced.
  *
- * <p>If the disk is full or the index cannot be flushed, this member keeps its vote and tries the same entry again. Any
- * other failure to apply ends its part in the group ({@link Listener#failed}); the others go on. A failure must never
- * be reported to Ratis as a failed reply: Ratis would then apply the next entry, and the ledgers would differ.
+ * <p>If the disk is full or the LSM index cannot be flushed, this member keeps voting and retries the same entry. After
+ * any other failure to apply an entry, it leaves the group ({@link Listener#failed}), and the other members continue. A
+ * failure must never be returned to Ratis as a failed reply: Ratis would apply the next entry, and the ledgers would
+ * diverge.
  *
- * <p>Threading: Ratis calls most methods from its updater thread, {@link #startTransaction} from many.
+ * <p>Threading: Ratis calls most methods from its updater thread, and {@link #startTransaction} from many threads.
  */
 public final class LedgerStateMachine extends DurableStateMachine {
     private static final Logger LOG = LoggerFactory.getLogger(LedgerStateMachine.class);
 
-    /** How many of the newest hashes are kept to compare with the leader's. */
-    private static final int RECENT_MAX = 1024;
+    /** How many recent block hashes are kept for comparison with the leader's. */
+    private static final int RECENT_HASHES_MAX = 1024;
 
-    /** A proposal up to this size is read sooner than another thread wakes up. */
+    /**
+     * The maximum size of a proposal that is decoded on the calling thread, which is faster than waking a decoder
+     * thread.
+     */
     private static final int SMALL_BYTES = 8 << 10;
 
     /**
-     * A follower reads up to this number of entries before their turn, if each is at most {@link #READ_AHEAD_BYTES}
-     * long.
+     * How many entries beyond the applied index a follower decodes in advance, if each has at most
+     * {@link #READ_AHEAD_BYTES}.
      */
     private static final int READ_AHEAD_ENTRIES = 4;
 
     private static final int READ_AHEAD_BYTES = 1 << 20;
 
-    /** Ratis keeps an entry until it is applied, and this class may keep its bytes and its batches. */
-    private static final int COPIES = 3;
+    /**
+     * How many copies of an unapplied entry may be in memory: Ratis's own, and this class's bytes and decoded batches.
+     */
+    private static final int COPIES_PER_ENTRY = 3;
 
     private static final int ENTRY_OVERHEAD_BYTES = 1 << 10;
 
-    /** Pause before an entry that could not be applied is tried again. */
+    /** The pause before retrying an entry that could not be applied. */
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** Gets the results of entries. Called from the updater thread, so it must not block. */
+    /** Receives the state machine's events. Most calls come from Ratis's updater thread, so they must not block. */
     public interface Listener {
-        /** A proposal was applied; null: it was void, because it was made for another term. */
+        /**
+         * Called when a proposal has been applied. {@code outcomes} is null if the proposal was ignored because it was
+         * logged in a different term than it was submitted in.
+         */
         void applied(long proposer, long number, @Nullable List<Outcome> outcomes);
 
-        /** The log was applied up to an entry. No entry of an earlier term follows. */
+        /**
+         * Called when the log has been applied up to the entry with this term and index. No entry of an earlier term
+         * follows.
+         */
         void reached(long term, long index);
 
         /**
-         * Entries were passed over, such as because their blocks come from another member. Also called at each start.
+         * Called when entries were skipped without reporting their outcomes, for example because their blocks are
+         * fetched from another member. Also called at each start of the state machine.
          */
         void skipped();
 
-        /** A block of this member differs from the leader's. */
+        /** Called when a local block's hash differs from the leader's. */
         void differs();
 
         /**
-         * An entry cannot be applied now, and nothing was changed. Returns whether this member tries again; if not, it
-         * must leave its group, and {@link #failed} is not called.
+         * Called when an entry cannot be applied now, and nothing was changed. Returns whether to retry. If not, this
+         * member must leave its group, and {@link #failed} is not called.
          *
-         * @param backlogBytes the memory of the entries that have arrived since the first attempt
+         * @param backlogBytes the estimated memory of the entries that have arrived since the first attempt
          */
         boolean delayed(IOException cause, long backlogBytes);
 
-        /** An entry can never be applied, or the Raft log cannot be written: this member has left its group. */
+        /**
+         * Called when an entry can never be applied, or the Raft log cannot be written. This member no longer takes
+         * part in its group.
+         */
         void failed(Throwable cause);
 
-        /** The leader's log does not reach back to what this member needs next: see {@code SnapshotInstaller}. */
+        /**
+         * Called when the leader has purged the entries that this member needs next, so that {@code SnapshotInstaller}
+         * must fetch blocks instead.
+         */
         void needsBlocks(String leaderAddress);
     }
 
@@ -131,7 +151,10 @@ public final class LedgerStateMachine extends DurableStateMachine {
     private final Listener listener;
     private final LongConsumer onApplied;
 
-    /** Held while the ledger changes, and while a point of it is taken. */
+    /**
+     * Held while an entry is applied to the ledger, and while the applied point is updated, so that the two stay
+     * consistent.
+     */
     private final Object lock = new Object();
 
     private volatile @Nullable RaftGroupId group;
@@ -139,43 +162,54 @@ public final class LedgerStateMachine extends DurableStateMachine {
 
     private final AtomicLong bytesSinceSnapshot = new AtomicLong();
 
-    /** The members that were logged last. */
-    private volatile String members = "";
+    /**
+     * The member names in the last log message about the configuration, which is not repeated while they are unchanged.
+     */
+    private volatile String loggedMemberNames = "";
 
-    /** Where the newest erasure was applied, or a later point; null if nothing was ever erased. */
+    /** The point at which the newest erasure was applied, or a later point; null if nothing was ever erased. */
     private volatile @Nullable AppliedPoint erased;
 
-    /** Changed under {@link #lock}. */
+    /** The last applied Raft entry; null before the first one. Written under {@link #lock}. */
     private volatile @Nullable AppliedPoint applied;
 
-    /** Whether blocks are fetched instead. Then nothing is applied any more, and another state machine follows. */
+    /**
+     * Whether this member is fetching blocks instead of applying entries. This instance then applies nothing more, and
+     * a new state machine replaces it after the transfer.
+     */
     private volatile boolean awaitsBlocks;
 
     /**
-     * Whether this member leaves its group because it cannot apply an entry. All entries are then skipped until another
-     * state machine follows. An exception would not do: Ratis never ends if it gets one while it closes.
+     * Whether this member is leaving its group because it cannot apply an entry. This instance then skips all entries,
+     * until a new state machine replaces it. Throwing is not an option, because Ratis hangs if it gets an exception
+     * while it closes.
      */
     private volatile boolean abandoned;
 
-    /** The memory of all entries that have arrived. */
+    /**
+     * The cumulative estimated memory, in bytes, of all entries received as a follower. Its growth during a stall
+     * measures the backlog.
+     */
     private final AtomicLong arrivedBytes = new AtomicLong();
 
-    /** Hashes of the newest blocks, by the number of blocks up to them. */
+    /** The hashes of the most recent blocks, keyed by the ledger's block count with that block. */
     @GuardedBy("lock")
-    private final Map<Long, Hash> recent = new LinkedHashMap<>() {
+    private final Map<Long, Hash> recentHashes = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<Long, Hash> eldest) {
-            return size() > RECENT_MAX;
+            return size() > RECENT_HASHES_MAX;
         }
     };
 
     /**
-     * @param directory where {@link AppliedPoint} is kept
-     * @param decoders reads and hashes proposals before they are applied
-     * @param onApplied receives the size in bytes of each proposal after it was applied. It must not block
-     * @param awaitsBlocks whether a transfer of blocks has not ended
+     * Creates the state machine for one start of a Raft group.
+     *
+     * @param directory where the {@link AppliedPoint} is stored
+     * @param decoders decodes and hashes proposals before they are applied
+     * @param onApplied receives the size in bytes of each applied proposal. It must not block
+     * @param awaitsBlocks whether a block transfer is unfinished, so that no entry may be applied
      */
     public LedgerStateMachine(
             Engine engine,
@@ -207,11 +241,16 @@ public final class LedgerStateMachine extends DurableStateMachine {
                 set(point);
             }
         });
-        // Fetched blocks may hold this member's own pending writes. The next term would otherwise send those again.
+        // Fetched blocks may already contain this member's pending writes, which would otherwise be resubmitted in the
+        // next term.
         listener.skipped();
     }
 
-    /** The newer of the recorded point and the ledger's head, which is synced then. */
+    /**
+     * Returns the point from which to resume applying: the stored {@link AppliedPoint} or the ledger's newest block,
+     * whichever is later. In the second case, syncs the ledger and stores the point. Returns null if the group has
+     * neither.
+     */
     private @Nullable AppliedPoint load() throws IOException {
         RaftGroupId id = group();
         AppliedPoint recorded = AppliedPoint.read(directory, id);
@@ -236,10 +275,10 @@ public final class LedgerStateMachine extends DurableStateMachine {
     private void set(@Nullable AppliedPoint point) {
         applied = point;
         erased = engine.hasErasures() ? point : null;
-        recent.clear();
+        recentHashes.clear();
         LedgerPoint head = engine.head();
         if (head != null) {
-            recent.put(head.blocks(), head.lastHash());
+            recentHashes.put(head.blocks(), head.lastHash());
         }
         TermIndex last = point == null ? null : TermIndex.valueOf(point.term(), point.index());
         snapshot = last == null ? null : new LedgerSnapshot(last);
@@ -256,7 +295,7 @@ public final class LedgerStateMachine extends DurableStateMachine {
 
     // ---- Proposals
 
-    /** A proposal that is read and hashed while it is on its way to a majority. */
+    /** A proposal whose batches are decoded and hashed while it is being replicated. */
     private final class DecodedProposal {
         final ProposalHeader header;
         final CompletableFuture<MergedProposal> content;
@@ -277,7 +316,10 @@ public final class LedgerStateMachine extends DurableStateMachine {
         }
     }
 
-    /** On the leader, before the entry is appended: adds the leader's time and newest block. */
+    /**
+     * Stamps a proposal with the leader's time and newest block hash. Ratis calls this on the leader, before it appends
+     * the entry.
+     */
     @Override
     public TransactionContext startTransaction(RaftClientRequest request) throws IOException {
         byte[] proposal = ((ProposalMessage) request.getMessage()).take();
@@ -294,8 +336,9 @@ public final class LedgerStateMachine extends DurableStateMachine {
     }
 
     /**
-     * On a follower, when the entry is appended and not yet committed. An entry that is applied soon is read now,
-     * during its sync. Others are read when they are applied, so that a backlog is in memory only once.
+     * Prepares an entry that a follower has appended, before it is committed. An entry that will be applied soon is
+     * decoded now, overlapping its fsync. Other entries are decoded when they are applied, so that a backlog is in
+     * memory only once.
      */
     @Override
     public TransactionContext startTransaction(LogEntryProto entry, RaftPeerRole role) {
@@ -304,7 +347,7 @@ public final class LedgerStateMachine extends DurableStateMachine {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        arrivedBytes.addAndGet((long) COPIES * entry.getSerializedSize() + ENTRY_OVERHEAD_BYTES);
+        arrivedBytes.addAndGet((long) COPIES_PER_ENTRY * entry.getSerializedSize() + ENTRY_OVERHEAD_BYTES);
         TransactionContext transaction = TransactionContext.newBuilder()
                 .setStateMachine(this)
                 .setLogEntry(entry)
@@ -312,7 +355,7 @@ public final class LedgerStateMachine extends DurableStateMachine {
                 .build();
         boolean soon = entry.getIndex() - getLastAppliedTermIndex().getIndex() <= READ_AHEAD_ENTRIES
                 && entry.getSerializedSize() <= READ_AHEAD_BYTES;
-        // The builder drops the context of an entry that has no request.
+        // Set the context afterwards, because the builder drops it for an entry without a client request.
         return soon ? transaction.setStateMachineContext(decoded(entry)) : transaction;
     }
 
@@ -343,12 +386,15 @@ public final class LedgerStateMachine extends DurableStateMachine {
 
         int bytes = entry.getStateMachineLogEntry().getLogData().size();
         bytesSinceSnapshot.addAndGet(bytes);
-        tellReached(entry.getTerm(), entry.getIndex());
+        notifyReached(entry.getTerm(), entry.getIndex());
         onApplied.accept(bytes);
         return CompletableFuture.completedFuture(Message.EMPTY);
     }
 
-    /** Applies an entry, and waits while this machine cannot store it. Tells the listener the result. */
+    /**
+     * Applies an entry, and reports the outcome to the listener. Blocks and retries while the entry cannot be stored,
+     * as on a full disk.
+     */
     private void applyWhenPossible(DecodedProposal proposal, LogEntryProto entry) throws IOException {
         List<Batch> batches =
                 proposal.header.term() == entry.getTerm() ? content(proposal).batches() : null;
@@ -373,7 +419,7 @@ public final class LedgerStateMachine extends DurableStateMachine {
                 if (skipped) {
                     listener.skipped();
                 } else {
-                    tellApplied(sources, done);
+                    notifyApplied(sources, done);
                 }
                 return;
             } catch (IOException e) {
@@ -391,7 +437,7 @@ public final class LedgerStateMachine extends DurableStateMachine {
         }
     }
 
-    private void tellApplied(List<MergedProposal.Source> sources, @Nullable Applied done) {
+    private void notifyApplied(List<MergedProposal.Source> sources, @Nullable Applied done) {
         int from = 0;
         for (MergedProposal.Source source : sources) {
             int to = from + source.batches();
@@ -426,18 +472,18 @@ public final class LedgerStateMachine extends DurableStateMachine {
         engine.publish(position);
         LedgerPoint head = result.head();
         if (head != null) {
-            recent.put(head.blocks(), head.lastHash());
+            recentHashes.put(head.blocks(), head.lastHash());
         }
         return result;
     }
 
     /**
-     * Every proposal names the newest block of the leader, which must be this member's as well. If it is not, either
-     * may be wrong: the members find out while this one goes on.
+     * Compares the leader's newest block hash, which every proposal carries, with the local block at that height. On a
+     * mismatch either member may be wrong, so this method only notifies the listener, and applying continues.
      */
     @GuardedBy("lock")
     private void compareWithLeader(ProposalHeader proposal) {
-        Hash own = recent.get(proposal.blocks());
+        Hash own = recentHashes.get(proposal.blocks());
         if (own != null && !own.equals(proposal.lastHash())) {
             listener.differs();
         }
@@ -453,8 +499,8 @@ public final class LedgerStateMachine extends DurableStateMachine {
     }
 
     /**
-     * Index of the entry that made the newest block; -1 if this group did not make it. A transfer of blocks that broke
-     * off leaves it ahead of what Ratis has applied.
+     * Returns the index of the Raft entry that created the newest block, or -1 if that block is not from this group.
+     * After an interrupted block transfer, this is ahead of Ratis's applied index.
      */
     private long indexOfHead() {
         LedgerPoint head = engine.head();
@@ -462,17 +508,17 @@ public final class LedgerStateMachine extends DurableStateMachine {
         return entry == null ? -1 : entry.getIndex();
     }
 
-    /** Entries that are not proposals, such as a change of the members, take an index as well. */
+    /** Advances the applied point past an entry that is not a proposal, such as a configuration change. */
     @Override
     public void notifyTermIndexUpdated(long term, long index) {
         synchronized (lock) {
             super.notifyTermIndexUpdated(term, index);
             reached(term, index);
         }
-        tellReached(term, index);
+        notifyReached(term, index);
     }
 
-    private void tellReached(long term, long index) {
+    private void notifyReached(long term, long index) {
         if (!skipsAll()) {
             listener.reached(term, index);
         }
@@ -489,8 +535,8 @@ public final class LedgerStateMachine extends DurableStateMachine {
                 .map(peer -> Voter.nameOf(RaftPeerId.valueOf(peer.getId())))
                 .sorted()
                 .collect(Collectors.joining(", "));
-        if (!names.equals(members)) {
-            members = names;
+        if (!names.equals(loggedMemberNames)) {
+            loggedMemberNames = names;
             LOG.info("the members of {} are {}", GroupIds.name(GroupIds.shardOf(group())), names);
         }
     }
@@ -500,24 +546,26 @@ public final class LedgerStateMachine extends DurableStateMachine {
         listener.failed(new IOException("the Raft log cannot be written: " + cause.getMessage(), cause));
     }
 
-    // ---- Points that Ratis may forget the log up to
+    // ---- Snapshots, up to which Ratis may purge the log
 
-    /** How far the log was applied, and the ledger with it; null before the first entry. */
+    /**
+     * Returns the last applied Raft entry with the ledger's block count at that entry, or null before the first entry.
+     */
     public @Nullable AppliedPoint applied() {
         return applied;
     }
 
-    /** No entry after this point holds an erased value; null if nothing was ever erased. */
+    /** Returns a point after which no Raft entry contains an erased value, or null if nothing was ever erased. */
     public @Nullable AppliedPoint erased() {
         return erased;
     }
 
-    /** Syncs the ledger in the calling thread, while entries continue to be applied. */
+    /** Syncs the ledger on the calling thread, while entries continue to be applied. */
     public void syncLedger() throws IOException {
         engine.sync();
     }
 
-    /** Size of the proposals that were applied since the log was last purged. */
+    /** Returns the total bytes of the proposals that were applied since the last snapshot. */
     public long bytesSinceSnapshot() {
         return bytesSinceSnapshot.get();
     }
@@ -563,8 +611,9 @@ public final class LedgerStateMachine extends DurableStateMachine {
     // ---- Catching up
 
     /**
-     * The future never completes: {@code SnapshotInstaller} replaces this state machine. Until then Ratis takes no
-     * entries.
+     * Starts a block transfer when the leader reports that it has purged the entries that this member needs. The
+     * returned future never completes: Ratis accepts no entries until {@code SnapshotInstaller} has replaced this state
+     * machine.
      */
     @Override
     public CompletableFuture<TermIndex> notifyInstallSnapshotFromLeader(RoleInfoProto role, TermIndex firstInLog) {
@@ -579,7 +628,10 @@ public final class LedgerStateMachine extends DurableStateMachine {
         return awaitsBlocks;
     }
 
-    /** Waits for an entry that is being applied, after which none is. Returns how far the log was applied. */
+    /**
+     * Stops applying entries, after waiting for one that is being applied. Returns the last applied point, or null if
+     * there is none.
+     */
     public @Nullable AppliedPoint stopApplying() {
         synchronized (lock) {
             awaitsBlocks = true;

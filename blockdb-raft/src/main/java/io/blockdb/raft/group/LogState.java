@@ -9,13 +9,13 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a member is in Raft at one moment.
+ * A snapshot of one member's Raft state.
  *
- * @param peerId its id in Raft; empty if it belongs to no group
- * @param term its term
- * @param last index of the last entry of its log
- * @param configuration index of the newest entry of its log that names the members
- * @param committed on a leader that takes proposals, the index of the last committed entry; else {@link #NO_LEADER}
+ * @param peerId the member's Raft peer ID; empty if it is not running in a group
+ * @param term its current term
+ * @param last the index of the last entry in its log
+ * @param configuration the index of the newest configuration entry in its log
+ * @param committed the commit index if the member is a leader that accepts proposals, and otherwise {@link #NO_LEADER}
  */
 public record LogState(String peerId, long term, long last, long configuration, long committed) {
 
@@ -24,7 +24,10 @@ public record LogState(String peerId, long term, long last, long configuration, 
     private static final LogState NONE = new LogState("", -1, -1, -1, NO_LEADER);
     private static final int NUMBERS_LENGTH = 4 * Long.BYTES;
 
-    /** The state of this member now. */
+    /**
+     * Returns a division's current state. The peer ID is empty and all numbers are -1 if the division is null or not
+     * running, or if its term changes during the call.
+     */
     public static LogState of(RaftServer.@Nullable Division division) {
         if (division == null || !division.getInfo().getLifeCycleState().isRunning()) {
             return NONE;
@@ -40,7 +43,10 @@ public record LogState(String peerId, long term, long last, long configuration, 
         return division.getInfo().getCurrentTerm() == term ? state : NONE;
     }
 
-    /** Whether this is the state of a peer in a term. A server at the same address may have another id by now. */
+    /**
+     * Returns whether this state is from the given peer in the given term. The server at a peer's address may have
+     * another ID by now.
+     */
     public boolean isOf(RaftPeer peer, long expectedTerm) {
         return term == expectedTerm && peerId.equals(peer.getId().toString());
     }

@@ -8,14 +8,18 @@ import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.protocol.RaftPeer;
 
 /**
- * The calls of {@link MemberService} by which members come and go. The simulation overrides them with its own network.
+ * The blocking {@link MemberService} calls that members use to form, join and leave a group. The simulation overrides
+ * them with its own network.
  */
 public class MemberCalls {
+    /** The timeout of a short status request to another member. */
     public static final long ANSWER_MILLIS = 1_000;
+    /** The timeout of a change to the Raft configuration. */
     public static final long CHANGE_MILLIS = 30_000;
+
     private static final long CONFIRM_MILLIS = 5_000;
 
-    /** Ratis takes about a second to leave a group. */
+    /** The timeout for notifying a server of its removal. Ratis takes about a second to leave a group. */
     private static final long DISMISS_MILLIS = 3_000;
 
     private final MemberChannels channels;
@@ -57,7 +61,8 @@ public class MemberCalls {
     }
 
     /**
-     * Waits before a call is repeated. A member that stops interrupts its workers, and such a thread does not sleep.
+     * Sleeps before a retry. Throws if the thread is interrupted, as a stopping member's workers are, because an
+     * interrupted thread would retry without sleeping.
      */
     public void pause(long millis) throws IOException {
         if (Thread.currentThread().isInterrupted()) {

@@ -11,23 +11,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member needs to know to take part in a cluster.
+ * The settings of one cluster member.
  *
- * @param nodeId name of this member; no other member has it
- * @param host address that the Raft port listens on
- * @param raftPort port for the other members
- * @param raftAddress host and port under which the others reach the Raft port
- * @param httpAddress host and port of the HTTP interface, for clients
- * @param peers Raft addresses of the members to form a cluster with
- * @param join whether the peers are members of a running cluster, which this member joins; then it never forms one
- * @param times how long members wait for one another
+ * @param nodeId this member's name, which is unique in the cluster
+ * @param host the address that the Raft port listens on
+ * @param raftPort the port for the other members
+ * @param raftAddress the host and port at which the other members reach the Raft port
+ * @param httpAddress the host and port of the HTTP interface, for clients
+ * @param peers the Raft addresses of the servers to form a cluster with, or to join
+ * @param join whether the peers are members of a running cluster, so that this member only joins and never forms one
+ * @param times the Raft timeouts and the limit on clock skew
  * @param directory the data directory
- * @param options how the database is opened
- * @param credentials a shared secret or a certificate; null: connections between members are neither encrypted nor
- *     checked
- * @param open whether the Raft port may listen beyond the loopback address without credentials
- * @param policy how the program protects the data from its clients. The others see it as {@link MemberStatus#policy}
- * @param ledgerId the only ledger whose cluster this member forms or joins, with shards that of shard 0; null: any
+ * @param options the options for opening the database
+ * @param credentials a shared secret or a certificate; null leaves connections between members unencrypted and
+ *     unauthenticated
+ * @param open whether the Raft port may listen on a non-loopback address without credentials
+ * @param policy the application's encoded access policy for clients, which other members see as
+ *     {@link MemberStatus#policy}
+ * @param ledgerId the only ledger (of shard 0, if sharded) whose cluster this member may form or join; null for any
  * @param founderCheck decides whether this server may form a group from its own copy of a ledger
  */
 public record MemberConfig(
@@ -46,16 +47,23 @@ public record MemberConfig(
         String policy,
         @Nullable LedgerId ledgerId,
         FounderCheck founderCheck) {
-    /** Runs when all peers have answered and none has more blocks, and before anything is written to the ledger. */
+    /**
+     * The application's veto on forming a Raft group from this server's ledger. It runs after all peers have responded
+     * and none has more blocks, and before anything is written to the ledger.
+     */
     @FunctionalInterface
     public interface FounderCheck {
         FounderCheck NONE = (shard, database) -> {};
 
-        /** @throws IOException with the reason, if no group may form now */
+        /**
+         * Checks that this server may form the group of a shard from {@code database}.
+         *
+         * @throws IOException if no group may form now; the message gives the reason
+         */
         void run(int shard, BlockDb database) throws IOException;
     }
 
-    /** Leaves this member's own address out of the list, and gives the options an {@link AgreedClock}. */
+    /** Removes this member's own address from the peers, and installs an {@link AgreedClock} in the options. */
     public MemberConfig {
         peers = peers.stream().filter(peer -> !peer.equals(raftAddress)).toList();
         options = AgreedClock.install(options);
@@ -65,7 +73,7 @@ public record MemberConfig(
         return (AgreedClock) options.environment().clock();
     }
 
-    /** The same member with another database. */
+    /** Returns a copy of these settings with another data directory and other database options. */
     public MemberConfig at(Path data, Options how) {
         return new MemberConfig(
                 nodeId,

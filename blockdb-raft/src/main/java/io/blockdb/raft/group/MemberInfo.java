@@ -17,29 +17,29 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member says of itself.
+ * The status that a replica reports to other servers.
  *
- * @param nodeId its name
+ * @param nodeId the member's name
  * @param raftAddress where other members reach it
  * @param httpAddress where clients reach it
- * @param group the Raft group that it belongs to, or null
- * @param role leader, follower or candidate; empty without a group
- * @param leader Raft address of the leader that it knows, empty if it knows none
- * @param term its term
- * @param members ids of the group's members in Raft, with spaces between them
- * @param ledgerId id of its ledger in hex, empty if it has none
- * @param blocks how many blocks it holds
- * @param lastHash hash of the newest one in hex
- * @param time its clock, in microseconds since the Unix epoch
- * @param holdsErased whether its ledger or Raft log may still hold a value whose erasure it has applied
- * @param erasedBlocks a member with at least this many blocks has applied all erasures that this one knows
- * @param details what older releases do not say
- * @param upgraded ids in Raft of the members that it knows to be upgraded, its own included, as {@code PeerVersions}
- *     lists them; empty from an older release
- * @param level the highest level of the rules that it can apply
- * @param server its time and condition
- * @param policy as {@link MemberConfig#policy}; empty from an older release
- * @param intent how it wants to get into a cluster; for an older release, what its problem says
+ * @param group the ID of its Raft group; null if it has none
+ * @param role {@code LEADER}, {@code FOLLOWER} or {@code CANDIDATE}; empty if it is not running in a group
+ * @param leader the Raft address of its leader; empty if none is known
+ * @param term its current Raft term
+ * @param members the peer IDs of the group's voters, separated by spaces
+ * @param ledgerId its ledger's ID in hex; empty if it has no ledger
+ * @param blocks the number of blocks in its ledger
+ * @param lastHash the hash of the newest block in hex; empty if there is none
+ * @param time its machine's clock, in microseconds since the Unix epoch
+ * @param holdsErased whether its ledger or Raft log may still contain a value whose erasure it has applied
+ * @param erasedBlocks the block count at which a member has applied all erasures that this member has applied
+ * @param details further fields, which are {@link Details#UNKNOWN} from an older release
+ * @param upgraded the peer IDs of the members known to be upgraded, including its own, in the format of
+ *     {@code PeerVersions}; empty from an older release
+ * @param level the highest feature version that it supports
+ * @param server its server's agreed time and condition
+ * @param policy its {@link MemberConfig#policy}; empty from an older release
+ * @param intent how it intends to enter a cluster; for an older release, inferred from its problem text
  */
 public record MemberInfo(
         String nodeId,
@@ -62,24 +62,28 @@ public record MemberInfo(
         ServerState server,
         String policy,
         MemberIntent intent) {
-    /** Releases that do not say their level know none above this. Members need no leave to raise it that far. */
+    /**
+     * The feature version assumed for releases that report none, which is the highest that they support. A ledger may
+     * be raised to this version without checking the members.
+     */
     public static final int UNSAID_LEVEL = 5;
 
     private static final int VERSION = 1;
 
     /**
-     * A part of the message that older releases do not read. It is encoded by {@link WireCodec}, so it never changes.
+     * Fields of the status message that older releases neither send nor read. {@link WireCodec} encodes this record, so
+     * its components must never change.
      *
-     * @param peerId its id in Raft
-     * @param problem why it does not serve or is not up to date; empty if it is well
-     * @param canLead whether it would keep the lead if it got it
-     * @param canSign whether it has a key that verifiers can follow
-     * @param voters the members of its group, also those that are being replaced
-     * @param appliedIndex how far it has applied the log; -1 if it has not
-     * @param appliedBlocks how many blocks it had then
-     * @param entries how many entries its ledger has
-     * @param supersededBy the newer {@code Generation} that it has met; -1 for none
-     * @param former its log from before a recovery, or null
+     * @param peerId the member's Raft peer ID
+     * @param problem why it does not serve or is not up to date; empty if it is healthy
+     * @param canLead whether it is fit to be the leader
+     * @param canSign whether it has a signing key that verifiers can trace back to an older key
+     * @param voters the members of its group, including those that are being replaced
+     * @param appliedIndex the index of the last Raft entry that it has applied; -1 for none
+     * @param appliedBlocks its ledger's block count at that index
+     * @param entries the number of entries in its ledger
+     * @param supersededBy the {@code Generation} to which its cluster has lost; -1 for none
+     * @param former the end of its Raft log from before a recovery; null if it has no such log
      */
     public record Details(
             String peerId,
@@ -96,34 +100,39 @@ public record MemberInfo(
     }
 
     /**
-     * A later part of the message, which never changes either.
+     * Fields of the status message that describe the whole server. {@link WireCodec} encodes this record, so its
+     * components must never change.
      *
-     * @param agreedTime the time in use; null if no vote has set it
-     * @param newestBlock the time of the newest block in any of its ledgers; 0 for none
-     * @param condition what needs repair
+     * @param agreedTime the cluster's agreed time in microseconds since the Unix epoch; null until a clock vote has set
+     *     it
+     * @param newestBlock the timestamp of the newest block in any of the server's ledgers, in the same unit; 0 for none
+     * @param condition what needs repair on the server
      */
     public record ServerState(@Nullable Long agreedTime, long newestBlock, MemberCondition condition) {
         public static final ServerState UNKNOWN = new ServerState(null, 0, MemberCondition.NONE);
     }
 
-    /** Whether it is a member, and not another server at its address. An older release tells only its name. */
+    /**
+     * Returns whether this status comes from the given member, and not from another server at its address. Older
+     * releases report no peer ID, so only the node ID is compared for them.
+     */
     boolean is(RaftPeerId member) {
         return details.peerId().isEmpty()
                 ? nodeId.equals(Voter.nameOf(member))
                 : details.peerId().equals(member.toString());
     }
 
-    /** Whether it leads its group. */
+    /** Returns whether the reporting member is the leader of its Raft group. */
     public boolean leads() {
         return role.equals("LEADER");
     }
 
-    /** Whether its group has a member of an id. */
+    /** Returns whether the reporting member's configuration has a voter with this peer ID. */
     public boolean lists(String peerId) {
         return List.of(members.split(" ", -1)).contains(peerId);
     }
 
-    /** The names of the voters of its group. */
+    /** Returns the node IDs of the voters in the reporting member's configuration. */
     public List<String> names() {
         return Stream.of(members.split(" ", -1))
                 .filter(id -> !id.isEmpty())
@@ -176,7 +185,7 @@ public record MemberInfo(
         long time = in.i64();
         boolean holdsErased = in.u8() != 0;
         long erasedBlocks = in.i64();
-        // Releases have added the other parts one by one, so the message may end before each.
+        // Successive releases appended the remaining fields, so the message may end before any of them.
         Details details = in.remaining() > 0 && WireCodec.read(in, Details.class) instanceof Details sent
                 ? sent
                 : Details.UNKNOWN;

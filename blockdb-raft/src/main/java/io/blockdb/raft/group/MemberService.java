@@ -43,17 +43,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What members ask each other besides Raft itself. Requests and answers are plain bytes; the service runs on the port
- * of Ratis, so a cluster needs one port, one set of certificates and one rule of access.
+ * The gRPC service for all calls between members other than Raft's own, with its server definition and its client
+ * methods. Requests and responses are plain bytes. The service shares the port of Ratis, so a cluster needs only one
+ * port, one set of certificates and one access rule.
  */
 public final class MemberService {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberService.class);
-    private static final long FULL_WAIT_NANOS = 1_000_000;
+    private static final long BACKPRESSURE_POLL_NANOS = 1_000_000;
 
     /**
-     * Blocks that may wait for the connection. With gRPC's 32 KB, the next block is read only after the last one has
-     * left.
+     * How many bytes of blocks may be buffered for sending. With gRPC's default of 32 KB, each block would be read only
+     * after the previous one was sent.
      */
     private static final int SEND_AHEAD_BYTES = 4 << 20;
 
@@ -91,114 +92,135 @@ public final class MemberService {
 
     private MemberService() {}
 
-    // ---- Answering
+    // ---- Server side
 
-    /** Answers the other members. */
+    /** The server side of the service, which one replica implements. */
     public interface Handler {
         MemberInfo info() throws IOException;
 
         /**
-         * As {@link #info}, from a leader that a majority has just confirmed, and whose list of members is committed.
+         * Returns this leader's status, after a quorum has confirmed its leadership. The configuration in the status is
+         * committed. Throws on any other member.
          */
         MemberInfo confirm() throws IOException;
 
-        /** As {@code GenerationMonitor.meet}. */
+        /** Processes another server's generation report, and returns this server's report. */
         GenerationReport meet(GenerationReport other);
 
-        /** How far this member has applied the log; the index is -1 before the first entry. */
+        /** Returns the last Raft entry that this member has applied. The index is -1 before the first entry. */
         AppliedPoint applied();
 
-        /** As {@code WriteThrottle.pressure}. */
+        /**
+         * Returns this member's write backpressure, from 0 (its background tasks keep up) to 1 (they are at their
+         * limit).
+         */
         double pressure();
 
-        /** Whether this member compresses its ledger. */
+        /** Returns whether this member compresses its ledger. */
         boolean isPacking();
 
-        /** As {@code MemberKeys.held}. */
+        /** Returns the IDs of the active signing keys whose private key this member has, excluding compromised keys. */
         List<String> keys() throws IOException;
 
-        /** Stores the breaks that wait on another member, and returns those that wait here. */
+        /**
+         * Stores the caller's pending recording gaps, which are not yet in the ledger, and returns those pending on
+         * this member.
+         */
         List<Break> breaks(List<Break> waiting) throws IOException;
 
         /**
-         * Submits a proposal to Raft, if this member leads.
+         * Submits a proposal to Raft, if this member is the leader.
          *
-         * @param caller the id in Raft of the member that waits for the commit; empty if it is not known
+         * @param caller the Raft peer ID of the member that waits for the commit; empty if it is unknown
          */
         CompletableFuture<SubmitOutcome> propose(String caller, byte[] proposal);
 
-        /** @param reader as the caller of {@link #propose}; null if no client waits for a commit */
+        /**
+         * Returns this member's term and log indexes. A leader also announces its commit index promptly to
+         * {@code reader}.
+         *
+         * @param reader the Raft peer ID of the member whose read waits for that index; empty if it is unknown, and
+         *     null if no read is waiting
+         */
         LogState logState(@Nullable String reader);
 
-        /** Adds or removes a member, if this member leads; returns when the change is committed. */
+        /** Adds or removes a member, if this member is the leader. Returns when the change is committed. */
         void change(MembershipChange change) throws IOException;
 
         /**
-         * As {@link #change}, for a server that replaces the member of its name. Returns false if that member was
-         * removed.
+         * Adds a server in place of the member with the same node ID, if this member is the leader. Returns false,
+         * without adding the server, if the replaced member has been removed.
          */
         boolean replace(MembershipChange change) throws IOException;
 
-        /** Has this server join the cluster of the member with a Raft address; returns at once. */
+        /** Invites this server to join the cluster of the member at {@code raftAddress}. Returns immediately. */
         void invite(String raftAddress) throws IOException;
 
-        /** Has this server leave the cluster, which has removed it. */
+        /** Makes this replica leave its Raft group, which has removed it. */
         void onRemoved() throws IOException;
 
-        /** This member's ledger after its first blocks. */
+        /** Returns the last block hash and the Merkle root of this member's first {@code blocks} blocks. */
         LedgerHashes state(long blocks) throws IOException;
 
-        /** Has this member compare its ledger with those of all others; returns at once. */
+        /** Makes this member compare its ledger with those of all other members. Returns immediately. */
         void compare();
 
-        /** A checkpoint that this member has signed and that covers the block of a height. */
+        /** Returns a checkpoint that this member has signed, and that covers the block at {@code height}. */
         byte[] checkpoint(long height) throws IOException;
 
-        /** This member's checkpoint of the blocks that another member has signed. */
+        /**
+         * Returns this member's signed checkpoint for the same blocks as {@code note}, which is another member's signed
+         * checkpoint.
+         */
         byte[] cosign(byte[] note) throws IOException;
 
         /**
-         * As {@link #cosign}, before the caller has signed. Its report counts for the majority that must have the root.
+         * Returns this member's signed checkpoint for the blocks and root that the caller reports, before the caller
+         * has signed them. The report counts towards the majority that must have that root.
          */
         byte[] sign(RootReport caller) throws IOException;
 
-        /** How far this member has carried out an erasure; see {@code ErasureTracker}. */
+        /** Returns this member's progress with an erasure, in the encoding of {@code ErasureTracker}. */
         byte[] erased(byte[] erasure) throws IOException;
 
-        /** Answers a question of the program that runs the other member. */
+        /** Handles an application-level request from another member. */
         CompletableFuture<byte[]> question(byte[] question);
 
-        /** Sends blocks from a height on, and at last the point that they reach. */
+        /** Sends the blocks from {@code fromHeight} on, followed by the Raft log position that they reach. */
         void sendBlocks(long fromHeight, BlockSink sink) throws IOException;
     }
 
     /**
-     * A ledger up to a block.
+     * The hashes that identify a prefix of a ledger.
      *
-     * @param lastHash hash of that block
-     * @param root root of the tree of all blocks up to it
+     * @param lastHash the hash of the prefix's last block
+     * @param root the Merkle root of all its blocks
      */
     public record LedgerHashes(Hash lastHash, Hash root) {}
 
-    /** What is known of a proposal that was submitted. */
+    /** The immediate result of submitting a proposal to the leader. */
     public enum SubmitOutcome {
-        /** It was not appended to the log, and never will be. */
+        /** The proposal was not appended to the Raft log, and never will be. */
         NOT_APPENDED,
 
-        /** It may be in the log. The proposer learns its outcome when it applies the log. */
+        /** The proposal may be in the Raft log. The proposer learns the outcome by applying the log. */
         UNKNOWN,
-        /** It was not appended, because the leader's disk is nearly full. */
+        /** The proposal was not appended, because the leader's disk is nearly full. */
         DISK_FULL
     }
 
-    /** Takes one message after the other; waits while the receiver is slower. */
+    /** Receives the messages of a block transfer in order, and blocks while the remote receiver is behind. */
     @FunctionalInterface
     public interface BlockSink {
         void send(byte[] message) throws IOException;
     }
 
-    /** @param workers runs what may take long */
-    @SuppressWarnings("FutureReturnValueIgnored") // If an answer cannot be sent, the member that asked is gone.
+    /**
+     * Builds the gRPC service definition that dispatches calls to a handler.
+     *
+     * @param workers runs the calls that may block
+     */
+    @SuppressWarnings("FutureReturnValueIgnored") // If a response cannot be sent, the caller is gone.
     public static ServerServiceDefinition define(Handler handler, Executor workers) {
         return ServerServiceDefinition.builder(Rpc.MEMBER)
                 .addMethod(INFO, unary(workers, request -> handler.info().encode()))
@@ -214,13 +236,13 @@ public final class MemberService {
                                 (caller, request) -> handler.propose(caller, request)
                                         .handle((outcome, failure) ->
                                                 failure == null ? outcome.name().getBytes(UTF_8) : UNKNOWN),
-                                answer -> Arrays.equals(answer, UNKNOWN)))
+                                response -> Arrays.equals(response, UNKNOWN)))
                 .addMethod(
                         LOG_STATE,
                         PipelinedStream.answering(
                                 (caller, request) -> CompletableFuture.completedFuture(
                                         handler.logState(caller).encode()),
-                                answer -> false))
+                                response -> false))
                 .addMethod(
                         LOG_END,
                         unary(workers, request -> handler.logState(null).encode()))
@@ -269,17 +291,17 @@ public final class MemberService {
                 .addMethod(
                         ASK,
                         ServerCalls.asyncUnaryCall((request, out) -> handler.question(request)
-                                .whenComplete((answer, failure) -> {
+                                .whenComplete((response, failure) -> {
                                     if (failure != null) {
                                         out.onError(Rpc.failure(new IOException(failure)));
                                         return;
                                     }
-                                    out.onNext(answer);
+                                    out.onNext(response);
                                     out.onCompleted();
                                 })))
-                .addMethod(BLOCKS, ServerCalls.asyncServerStreamingCall((request, answer) -> {
-                    ServerCallStreamObserver<byte[]> out = (ServerCallStreamObserver<byte[]>) answer;
-                    // Without a handler of its own, a cancelled call throws out of onNext.
+                .addMethod(BLOCKS, ServerCalls.asyncServerStreamingCall((request, response) -> {
+                    ServerCallStreamObserver<byte[]> out = (ServerCallStreamObserver<byte[]>) response;
+                    // Without a cancel handler, onNext would throw once the call is cancelled.
                     out.setOnCancelHandler(() -> LOG.debug("a member does not want the rest of the blocks"));
                     out.setOnReadyThreshold(SEND_AHEAD_BYTES);
                     workers.execute(() -> sendBlocks(handler, request, out));
@@ -287,18 +309,18 @@ public final class MemberService {
                 .build();
     }
 
-    /** Answers one request. */
+    /** Computes the response to one unary request. */
     @FunctionalInterface
     private interface UnaryHandler {
         byte[] to(byte[] request) throws IOException;
     }
 
     private static org.apache.ratis.thirdparty.io.grpc.ServerCallHandler<byte[], byte[]> unary(
-            Executor workers, UnaryHandler answer) {
+            Executor workers, UnaryHandler response) {
         return ServerCalls.asyncUnaryCall((request, out) -> workers.execute(() -> {
             byte[] bytes;
             try {
-                bytes = answer.to(request);
+                bytes = response.to(request);
             } catch (IOException | RuntimeException e) {
                 out.onError(Rpc.failure(e));
                 return;
@@ -315,7 +337,7 @@ public final class MemberService {
                     if (out.isCancelled()) {
                         throw new IOException("the member that asked for blocks has gone");
                     }
-                    LockSupport.parkNanos(FULL_WAIT_NANOS);
+                    LockSupport.parkNanos(BACKPRESSURE_POLL_NANOS);
                 }
                 out.onNext(message);
             });
@@ -328,13 +350,15 @@ public final class MemberService {
         }
     }
 
-    // ---- Asking
+    // ---- Client side
 
     public static MemberInfo info(Channel server, long timeoutMillis) throws IOException {
         return MemberInfo.decode(server.authority(), call(server, INFO, NOTHING, timeoutMillis));
     }
 
-    /** As {@link #info}; null if the server answers that it has no replica of the shard. */
+    /**
+     * Requests a replica's status. Returns null if the server responds that it has no replica of the channel's shard.
+     */
     public static @Nullable MemberInfo infoIfHeld(Channel server, long timeoutMillis) throws IOException {
         try {
             return info(server, timeoutMillis);
@@ -346,7 +370,10 @@ public final class MemberService {
         }
     }
 
-    /** As {@link Handler#confirm}. A leader of an older release can only say what it believes. */
+    /**
+     * Requests a leader's status, after a quorum has confirmed its leadership. A leader of an older release lacks this
+     * call, so its unconfirmed status is returned instead.
+     */
     public static MemberInfo confirm(Channel leader, long timeoutMillis) throws IOException {
         try {
             return MemberInfo.decode(leader.authority(), call(leader, CONFIRM, NOTHING, timeoutMillis));
@@ -360,29 +387,33 @@ public final class MemberService {
         }
     }
 
-    /** An older release does not answer. */
+    /** Exchanges generation reports with a server. The future fails if the server's release lacks this call. */
     public static CompletableFuture<GenerationReport> meet(Channel server, GenerationReport own, long timeoutMillis) {
-        return start(server, MEET, own.encode(), timeoutMillis).thenApply(answer -> {
+        return callAsync(server, MEET, own.encode(), timeoutMillis).thenApply(response -> {
             try {
-                return GenerationReport.decode(server.authority(), answer);
+                return GenerationReport.decode(server.authority(), response);
             } catch (CorruptionException e) {
                 throw new CompletionException(e);
             }
         });
     }
 
-    /** An older release does not answer. */
+    /**
+     * Requests the last Raft entry that a member has applied. The future fails if the member's release lacks this call.
+     */
     public static CompletableFuture<AppliedPoint> applied(Channel member, long timeoutMillis) {
-        return start(member, APPLIED, NOTHING, timeoutMillis).thenApply(AppliedPoint::decode);
+        return callAsync(member, APPLIED, NOTHING, timeoutMillis).thenApply(AppliedPoint::decode);
     }
 
-    /** An older release does not answer. */
+    /**
+     * Requests a member's write backpressure, from 0 to 1. The future fails if the member's release lacks this call.
+     */
     public static CompletableFuture<Double> pressure(Channel member, long timeoutMillis) {
-        return start(member, PRESSURE, NOTHING, timeoutMillis)
-                .thenApply(answer -> ByteBuffer.wrap(answer).getDouble());
+        return callAsync(member, PRESSURE, NOTHING, timeoutMillis)
+                .thenApply(response -> ByteBuffer.wrap(response).getDouble());
     }
 
-    /** As {@link Handler#isPacking}; false if the member runs an older release, which does not have this call. */
+    /** Returns whether a member compresses its ledger, or false if its release lacks this call. */
     public static boolean isPacking(Channel member, long timeoutMillis) throws IOException {
         try {
             return number(call(member, PACKING, NOTHING, timeoutMillis)) != 0;
@@ -398,7 +429,7 @@ public final class MemberService {
         return List.of(new String(call(member, KEYS, NOTHING, timeoutMillis), UTF_8).split(" ", -1));
     }
 
-    /** The breaks that wait on a member; null if it runs an older release. */
+    /** Returns a member's pending recording gaps, or null if its release lacks this call. */
     public static @Nullable List<Break> breaks(Channel member, long timeoutMillis) throws IOException {
         try {
             return BreaksFile.decode(call(member, BREAKS, NOTHING, timeoutMillis));
@@ -410,10 +441,14 @@ public final class MemberService {
         }
     }
 
-    /** Hands waiting breaks to some members. Returns once each has stored them, has refused, or has taken too long. */
+    /**
+     * Sends pending recording gaps to the members in parallel. Returns once each call has succeeded, failed or timed
+     * out.
+     */
     public static void share(MemberChannels channels, List<RaftPeer> members, List<Break> waiting) {
         members.stream()
-                .map(member -> start(channels.to(member), BREAKS, BreaksFile.encode(waiting), MemberCalls.ANSWER_MILLIS)
+                .map(member -> callAsync(
+                                channels.to(member), BREAKS, BreaksFile.encode(waiting), MemberCalls.ANSWER_MILLIS)
                         .exceptionally(failure -> NOTHING))
                 .toList()
                 .forEach(CompletableFuture::join);
@@ -423,7 +458,10 @@ public final class MemberService {
         call(leader, CHANGE, change.encode(), timeoutMillis);
     }
 
-    /** As {@link Handler#replace}. A leader of an older release adds the server in any case. */
+    /**
+     * Asks the leader to add a server in place of the member with the same node ID. Returns false if that member has
+     * been removed. A leader of an older release adds the server in any case.
+     */
     public static boolean replace(Channel leader, MembershipChange change, long timeoutMillis) throws IOException {
         try {
             return number(call(leader, REPLACE, change.encode(), timeoutMillis)) != 0;
@@ -445,27 +483,33 @@ public final class MemberService {
     }
 
     public static CompletableFuture<LedgerHashes> state(Channel member, long blocks, long timeoutMillis) {
-        return start(member, STATE, number(blocks), timeoutMillis)
-                .thenApply(answer ->
-                        new LedgerHashes(Hash.of(answer, 0, Hash.LENGTH), Hash.of(answer, Hash.LENGTH, Hash.LENGTH)));
+        return callAsync(member, STATE, number(blocks), timeoutMillis)
+                .thenApply(response -> new LedgerHashes(
+                        Hash.of(response, 0, Hash.LENGTH), Hash.of(response, Hash.LENGTH, Hash.LENGTH)));
     }
 
-    /** Returns at once. An older release compares the first blocks only. */
+    /**
+     * Asks a member to compare its ledger with those of the others, without waiting for a response. An older release
+     * compares only the first {@code blocks} blocks.
+     */
     public static void compare(Channel member, long blocks, long timeoutMillis) {
-        CompletableFuture<?> unused = start(member, COMPARE, number(blocks), timeoutMillis);
+        CompletableFuture<?> unused = callAsync(member, COMPARE, number(blocks), timeoutMillis);
     }
 
     public static CompletableFuture<Checkpoint> checkpoint(Channel member, long height, long timeoutMillis) {
-        return start(member, CHECKPOINT, number(height), timeoutMillis).thenApply(note -> parsed(member, note));
+        return callAsync(member, CHECKPOINT, number(height), timeoutMillis).thenApply(note -> parsed(member, note));
     }
 
     public static CompletableFuture<Checkpoint> cosign(Channel member, byte[] note, long timeoutMillis) {
-        return start(member, COSIGN, note, timeoutMillis).thenApply(signed -> parsed(member, signed));
+        return callAsync(member, COSIGN, note, timeoutMillis).thenApply(signed -> parsed(member, signed));
     }
 
-    /** An older release does not answer. */
+    /**
+     * Asks a member to sign a checkpoint for the reported blocks and root. The future fails if the member's release
+     * lacks this call.
+     */
     public static CompletableFuture<Checkpoint> sign(Channel member, RootReport own, long timeoutMillis) {
-        return start(member, SIGN, own.encode(), timeoutMillis).thenApply(signed -> parsed(member, signed));
+        return callAsync(member, SIGN, own.encode(), timeoutMillis).thenApply(signed -> parsed(member, signed));
     }
 
     private static Checkpoint parsed(Channel member, byte[] note) {
@@ -477,31 +521,39 @@ public final class MemberService {
         }
     }
 
-    /** Waits for the connection as well, because the member may be starting. */
+    /**
+     * Requests a member's progress with an erasure. Also waits for the connection, because the member may be starting.
+     */
     public static byte[] erased(Channel member, byte[] erasure, long timeoutMillis) throws IOException {
         return call(member, ERASED, erasure, within(timeoutMillis).withWaitForReady());
     }
 
-    /** Hands a proposal to the leader. Fails if the connection breaks: then nothing is known. */
+    /**
+     * Sends a proposal to the leader. If the connection breaks, the future fails, and the proposal's outcome is
+     * unknown.
+     */
     public static CompletableFuture<SubmitOutcome> propose(MemberChannels channels, RaftPeer leader, byte[] proposal) {
         return channels.stream(leader, PROPOSE)
                 .send(proposal)
-                .thenApply(answer -> SubmitOutcome.valueOf(new String(answer, UTF_8)));
+                .thenApply(response -> SubmitOutcome.valueOf(new String(response, UTF_8)));
     }
 
-    /** Asks where a member is in Raft. The future has no time limit. */
+    /** Requests a member's term and log indexes over a pipelined stream. The future has no timeout. */
     public static CompletableFuture<LogState> logState(MemberChannels channels, RaftPeer member) {
         return channels.stream(member, LOG_STATE).send(NOTHING).thenApply(LogState::decode);
     }
 
-    /** As {@link #logState}, for {@code ReplicationProgress}. An older release does not answer. */
+    /**
+     * Requests a member's term and log indexes in a unary call with a timeout, for {@code ReplicationProgress}. The
+     * future fails if the member's release lacks this call.
+     */
     public static CompletableFuture<LogState> logEnd(Channel member, long timeoutMillis) {
-        return start(member, LOG_END, NOTHING, timeoutMillis).thenApply(LogState::decode);
+        return callAsync(member, LOG_END, NOTHING, timeoutMillis).thenApply(LogState::decode);
     }
 
-    /** Asks the program that runs another member. Fails if there is no answer. */
+    /** Sends an application-level request to another member. The future fails if no response arrives in time. */
     public static CompletableFuture<byte[]> ask(Channel member, byte[] question, long timeoutMillis) {
-        return start(member, ASK, question, timeoutMillis);
+        return callAsync(member, ASK, question, timeoutMillis);
     }
 
     public static PrefetchedResponses blocks(Channel server, long fromHeight) {
@@ -538,14 +590,14 @@ public final class MemberService {
         }
     }
 
-    /** As {@link #call}, and returns at once. The future fails with an {@link IOException}. */
-    private static CompletableFuture<byte[]> start(
+    /** Starts a unary call without blocking. On any error, the future fails with an {@link IOException}. */
+    private static CompletableFuture<byte[]> callAsync(
             Channel server, MethodDescriptor<byte[], byte[]> method, byte[] request, long millis) {
         CompletableFuture<byte[]> future = new CompletableFuture<>();
         StreamObserver<byte[]> observer = new StreamObserver<>() {
             @Override
-            public void onNext(byte[] answer) {
-                future.complete(answer);
+            public void onNext(byte[] response) {
+                future.complete(response);
             }
 
             @Override
@@ -558,7 +610,8 @@ public final class MemberService {
                 future.completeExceptionally(new IOException("the member ended the call without an answer"));
             }
         };
-        // A call inherits the context of its thread, and would end with the call that this thread handles.
+        // Use the root context. Otherwise this call would be cancelled together with the call that this thread is
+        // handling.
         Context.ROOT.run(() -> ClientCalls.asyncUnaryCall(server.newCall(method, within(millis)), request, observer));
         return future;
     }

@@ -4,24 +4,25 @@ import io.blockdb.raft.calls.Voter;
 import org.apache.ratis.protocol.RaftPeer;
 
 /**
- * One member of the cluster, as another one sees it.
+ * The status of one cluster member, as seen by the member that collected it.
  *
- * @param nodeId its name
- * @param raftAddress host and port where the other members reach it
- * @param httpAddress host and port for clients; empty if it never answered this member
- * @param role {@code LEADER}, {@code FOLLOWER} or {@code CANDIDATE}; empty if the member does not answer
- * @param term its newest known term
- * @param leaderId name of the leader that it follows; empty if it knows none
- * @param blocks how many blocks its ledger has, as far as known
- * @param headHash hash of the newest of them in hex, empty for none
- * @param lastContactMillis how long ago it last answered this member; -1 if it never did
- * @param clockOffsetMillis how far its clock is ahead of this member's, at least; negative if it is behind
- * @param holdsErased whether its disk may still hold a value that was erased
- * @param reachable whether it answers now
- * @param self whether it is the member that was asked
- * @param problem why it does not serve or is not up to date; empty if it is well
+ * @param nodeId the member's name
+ * @param raftAddress the host and port at which other members reach it
+ * @param httpAddress the host and port for clients; empty if it has never responded
+ * @param role {@code LEADER}, {@code FOLLOWER} or {@code CANDIDATE}; empty if it does not respond
+ * @param term its last known Raft term
+ * @param leaderId the node ID of its leader; empty if none is known
+ * @param blocks its ledger's last known block count
+ * @param headHash the hash of the newest of those blocks in hex; empty for none
+ * @param lastContactMillis the time since its last response; -1 if it has never responded
+ * @param clockOffsetMillis a lower bound on how far its clock is ahead of the collector's; negative if it is behind
+ * @param holdsErased whether its disk may still contain an erased value
+ * @param reachable whether it responded to the latest request
+ * @param self whether it is the member that collected this status
+ * @param problem why it does not serve or is not up to date; empty if it is healthy
  * @param condition what else needs repair on its server
- * @param policy its last {@link MemberConfig#policy}; empty if it never answered, or runs an older release
+ * @param policy its last reported {@link MemberConfig#policy}; empty if it has never responded, or runs an older
+ *     release
  */
 public record MemberStatus(
         String nodeId,
@@ -40,10 +41,10 @@ public record MemberStatus(
         String problem,
         MemberCondition condition,
         String policy) {
-    /** The problem of a member that cannot be reached. */
+    /** The problem text for an unreachable member. */
     public static final String SILENT = "it does not answer. Start it, check its network, or remove it if it is lost";
 
-    /** The problem of a vacancy. */
+    /** Returns the problem text for a member whose replacement has not joined yet. */
     static String beingReplaced(RaftPeer vacancy) {
         return "it is being replaced, and does not vote until its new server at " + vacancy.getAddress()
                 + " has joined. If that lasts, start that server, check its network, or remove the member";

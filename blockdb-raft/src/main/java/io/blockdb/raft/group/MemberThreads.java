@@ -22,61 +22,67 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The background work of one replica, besides that of Ratis. All replicas of a server use the same threads.
+ * Runs the background tasks of one replica, apart from those of Ratis, and stops them together. All replicas of a
+ * server share the same thread pools.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class MemberThreads {
     private static final Logger LOG = LoggerFactory.getLogger(MemberThreads.class);
     private static final long STOP_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** A shard whose round takes longer, such as one without a leader, does not hold up the others. */
-    private static final long TURN_MILLIS = 20;
+    /**
+     * How long a shard may hold a permit for a Raft round. A slower shard, such as one without a leader, then no longer
+     * delays the others.
+     */
+    private static final long PERMIT_HOLD_MILLIS = 20;
 
-    private static final long TURN_WAIT_MILLIS = 50;
+    private static final long PERMIT_WAIT_MILLIS = 50;
 
-    /** Runs what may take long. */
+    /** Runs this replica's tasks that may block. Rejects tasks after {@link #stop}. */
     public final Executor workers = this::work;
 
     private final SharedPools shared;
 
     @GuardedBy("this")
-    private final List<Future<?>> repeated = new ArrayList<>();
+    private final List<Future<?>> periodicTasks = new ArrayList<>();
 
-    /** The threads that work for this replica now. */
+    /** The threads that are currently running a task of this replica. */
     @GuardedBy("this")
-    private final Set<Thread> working = new HashSet<>();
+    private final Set<Thread> runningThreads = new HashSet<>();
 
-    /** Also counts the tasks whose thread has not begun yet. */
+    /** The number of unfinished tasks, including those that have not started yet. */
     @GuardedBy("this")
     private int unfinished;
 
     private volatile boolean stopped;
 
-    /** The threads of a server. */
+    /** The thread pools that all replicas of a server share. */
     public static final class SharedPools {
         private static final int CORES = Runtime.getRuntime().availableProcessors();
 
-        /** Reads and hashes proposals before they are applied. */
+        /** Decodes and hashes proposals before they are applied. */
         public final ExecutorService decoders =
                 Executors.newFixedThreadPool(Math.min(4, CORES), DaemonThreads.named("blockdb-proposals"));
 
-        /** Runs what is due at a time, and must not wait. */
+        /** Triggers the scheduled tasks of all replicas. Its tasks must not block. */
         private final ScheduledExecutorService timer =
                 Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("blockdb-member"));
 
-        /** Runs what may wait. */
+        /** An unbounded pool for tasks that may block. */
         public final ExecutorService workers =
                 Executors.newCachedThreadPool(DaemonThreads.named("blockdb-member-work"));
 
-        /** Null if there is a turn for each shard. */
+        /**
+         * The permits that limit concurrent Raft rounds across shards; null if there would be a permit for every shard.
+         */
         private final @Nullable Semaphore turns;
 
         public SharedPools(ShardSettings settings) {
             turns = settings.shards() > settings.turns() ? new Semaphore(settings.turns(), true) : null;
         }
 
-        /** Called after the replicas have stopped. */
+        /** Shuts the pools down. Called after all replicas have stopped. */
         public void stop() {
             workers.shutdownNow();
             timer.shutdownNow();
@@ -89,15 +95,16 @@ public final class MemberThreads {
     }
 
     /**
-     * Waits until this shard may begin a round of Raft, and returns what ends its turn. More rounds at once than the
-     * processors can serve would only make the groups smaller, and each round costs as much as many writes.
+     * Acquires a permit for this shard to start a Raft round, and returns the action that releases it. After 50 ms, the
+     * round proceeds without a permit. More concurrent rounds than the CPUs can serve would only shrink the commit
+     * groups, and each round costs as much as many writes.
      */
     public Runnable awaitTurn() {
         Semaphore turns = shared.turns;
         try {
-            if (turns != null && turns.tryAcquire(TURN_WAIT_MILLIS, TimeUnit.MILLISECONDS)) {
+            if (turns != null && turns.tryAcquire(PERMIT_WAIT_MILLIS, TimeUnit.MILLISECONDS)) {
                 CompletableFuture<Boolean> ended = new CompletableFuture<>();
-                CompletableFuture<?> unused = ended.completeOnTimeout(true, TURN_MILLIS, TimeUnit.MILLISECONDS)
+                CompletableFuture<?> unused = ended.completeOnTimeout(true, PERMIT_HOLD_MILLIS, TimeUnit.MILLISECONDS)
                         .thenRun(turns::release);
                 return () -> ended.complete(true);
             }
@@ -107,7 +114,7 @@ public final class MemberThreads {
         return () -> {};
     }
 
-    /** Whether this server has more shards than {@linkplain #awaitTurn turns}. */
+    /** Returns whether this server has more shards than {@linkplain #awaitTurn permits} for concurrent Raft rounds. */
     public boolean takesTurns() {
         return shared.turns != null;
     }
@@ -118,7 +125,7 @@ public final class MemberThreads {
         }
         shared.workers.execute(() -> {
             synchronized (this) {
-                working.add(Thread.currentThread());
+                runningThreads.add(Thread.currentThread());
                 if (stopped) {
                     Thread.currentThread().interrupt();
                 }
@@ -127,7 +134,7 @@ public final class MemberThreads {
                 task.run();
             } finally {
                 synchronized (this) {
-                    working.remove(Thread.currentThread());
+                    runningThreads.remove(Thread.currentThread());
                     unfinished--;
                     notifyAll();
                 }
@@ -137,8 +144,8 @@ public final class MemberThreads {
     }
 
     /**
-     * Runs a task in a worker after some time. It runs even if this replica has stopped, so that it can answer those
-     * who wait.
+     * Runs a task on a worker after a delay. The task runs even if this replica has stopped, so that it can complete
+     * the futures that callers wait for.
      */
     public void schedule(long nanos, Runnable task) {
         Runnable start = () -> {
@@ -156,12 +163,14 @@ public final class MemberThreads {
         }
     }
 
-    /** The timer serves all replicas, so it only hands tasks to workers. */
+    /**
+     * Repeats a task on the timer thread. All replicas share that thread, so the task must only hand work to a worker.
+     */
     private synchronized void every(long millis, Runnable task) {
-        repeated.add(shared.timer.scheduleWithFixedDelay(() -> run(task), millis, millis, TimeUnit.MILLISECONDS));
+        periodicTasks.add(shared.timer.scheduleWithFixedDelay(() -> run(task), millis, millis, TimeUnit.MILLISECONDS));
     }
 
-    /** Repeats a task. A turn is left out while the one before still runs. */
+    /** Repeats a task on a worker at a fixed interval. A run is skipped while the previous one is still in progress. */
     public void everyInWorker(long millis, Runnable task) {
         AtomicBoolean running = new AtomicBoolean();
         every(millis, () -> {
@@ -177,7 +186,7 @@ public final class MemberThreads {
         });
     }
 
-    /** Runs a task now, and again after each pause. */
+    /** Runs a task on a worker now, and again {@code pauseMillis} after each run ends. */
     public synchronized void repeat(long pauseMillis, Runnable task) {
         if (!stopped) {
             work(() -> {
@@ -198,20 +207,23 @@ public final class MemberThreads {
         }
     }
 
-    /** Starts nothing new, and interrupts what waits. */
+    /** Cancels this replica's periodic tasks, rejects new tasks, and interrupts those that are running. */
     public synchronized void stop() {
         stopped = true;
-        repeated.forEach(task -> task.cancel(false));
-        working.forEach(Thread::interrupt);
+        periodicTasks.forEach(task -> task.cancel(false));
+        runningThreads.forEach(Thread::interrupt);
     }
 
-    /** A worker may be creating this member's ledger or group, and must not go on after the database is closed. */
+    /**
+     * Waits up to 10 seconds for this replica's tasks to finish. A task may be creating the ledger or the Raft group,
+     * and must not continue after the database is closed.
+     */
     public synchronized void awaitWorkers() {
         boolean interrupted = false;
-        long end = System.nanoTime() + STOP_NANOS;
-        for (long left; unfinished > 0 && (left = end - System.nanoTime()) > 0; ) {
+        long deadline = System.nanoTime() + STOP_NANOS;
+        for (long remainingNanos; unfinished > 0 && (remainingNanos = deadline - System.nanoTime()) > 0; ) {
             try {
-                TimeUnit.NANOSECONDS.timedWait(this, left);
+                TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
             } catch (InterruptedException e) {
                 interrupted = true;
             }

@@ -5,11 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 
 /**
- * A member that comes or goes.
+ * A request to the leader to add or remove one member.
  *
- * @param nodeId its name
- * @param peerId its id in Raft; empty: the member is removed
- * @param raftAddress where the others reach it; empty if it is removed
+ * @param nodeId the member's name
+ * @param peerId the Raft peer ID to add; empty for a removal
+ * @param raftAddress where the other members reach the new member; empty for a removal
  */
 public record MembershipChange(String nodeId, String peerId, String raftAddress) {
     public static MembershipChange remove(String nodeId) {

@@ -23,16 +23,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks other servers what they hold, and remembers what the members have said. The Raft configuration is the only list
- * of the members; what else is known of them, they say themselves. The simulation overrides {@link #infoAt}.
+ * Requests the status of other servers, and caches the members' last responses. The Raft configuration is the only list
+ * of members, and everything else about a member comes from its own response. The simulation overrides {@link #infoAt}.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public class PeerDirectory {
     private static final Logger LOG = LoggerFactory.getLogger(PeerDirectory.class);
 
-    /** How long a server has to answer. */
-    private static final long ANSWER_MILLIS = 1_000;
+    /** The timeout of a status request. */
+    private static final long STATUS_TIMEOUT_MILLIS = 1_000;
 
     private static final String CHECK_NAMES = ". If that lasts, check the name service";
 
@@ -41,26 +41,31 @@ public class PeerDirectory {
     private final Executor workers;
     private final Clock clock;
     private final Supplier<MemberInfo> self;
-    private final Consumer<MemberInfo> met;
+    private final Consumer<MemberInfo> onResponse;
 
-    private final Map<RaftPeerId, CachedInfo> answers = new ConcurrentHashMap<>();
-    private final Set<RaftPeerId> silent = ConcurrentHashMap.newKeySet();
+    private final Map<RaftPeerId, CachedInfo> lastResponses = new ConcurrentHashMap<>();
+    private final Set<RaftPeerId> unreachable = ConcurrentHashMap.newKeySet();
     private volatile List<MemberStatus> newest = List.of();
 
-    /** Why the last call to an address has failed, if a server runs there. */
-    private final Map<String, String> refusals = new ConcurrentHashMap<>();
+    /** For each address at which a running server rejected the last call, the reason. */
+    private final Map<String, String> rejections = new ConcurrentHashMap<>();
 
-    /** The problem of a server that has a member's name and address, but another id. */
-    private final Map<RaftPeerId, String> successors = new ConcurrentHashMap<>();
+    /**
+     * For each unreachable member, the problem reported by a server that has its node ID and address but another peer
+     * ID; empty if there is no such server.
+     */
+    private final Map<RaftPeerId, String> successorProblems = new ConcurrentHashMap<>();
 
-    /** Who has last answered at an address, if that server has another address. */
-    private final Map<String, String> strangers = new ConcurrentHashMap<>();
+    /** For each address that leads to a server that advertises a different address, that server's node ID. */
+    private final Map<String, String> misroutedAddresses = new ConcurrentHashMap<>();
 
     private record CachedInfo(MemberInfo info, long time, long clockOffsetMillis) {}
 
     /**
-     * @param self what this member says of itself
-     * @param met gets every answer, also that of a stranger
+     * Creates the directory for the replica in {@code group}.
+     *
+     * @param self supplies this member's own status
+     * @param onResponse receives every status response, including those from non-members
      */
     public PeerDirectory(
             ReplicationGroup group,
@@ -68,48 +73,51 @@ public class PeerDirectory {
             Executor workers,
             Clock clock,
             Supplier<MemberInfo> self,
-            Consumer<MemberInfo> met) {
+            Consumer<MemberInfo> onResponse) {
         this.group = group;
         this.channels = channels;
         this.workers = workers;
         this.clock = clock;
         this.self = self;
-        this.met = met;
+        this.onResponse = onResponse;
     }
 
-    /** What this member says of itself. */
+    /** Returns the status that this member reports to its peers. */
     public MemberInfo self() {
         return self.get();
     }
 
-    /** What the server at an address says of itself, whoever it is. Null if it does not answer in time. */
+    /** Requests the status of whichever server is at an address. Returns null if the call fails or times out. */
     public @Nullable MemberInfo infoAt(String address) {
         try {
-            MemberInfo info = MemberService.info(channels.to(address), ANSWER_MILLIS);
-            refusals.remove(address);
+            MemberInfo info = MemberService.info(channels.to(address), STATUS_TIMEOUT_MILLIS);
+            rejections.remove(address);
             checkAddress(address, info);
-            met.accept(info);
+            onResponse.accept(info);
             return info;
         } catch (IOException e) {
             LOG.debug("{} does not say what it holds: {}", address, e.toString());
-            strangers.remove(address);
+            misroutedAddresses.remove(address);
             String refusal = channels.refusal(e);
             if (refusal.isEmpty()) {
-                refusals.remove(address);
-            } else if (refusals.put(address, refusal) == null && group.shard() == 0) {
+                rejections.remove(address);
+            } else if (rejections.put(address, refusal) == null && group.shard() == 0) {
                 LOG.warn("{}: {}", address, refusal);
             }
             return null;
         }
     }
 
-    /** A name is resolved only for a new connection, and one that leads to the wrong server does not end by itself. */
-    private void checkAddress(String address, MemberInfo answer) {
-        if (answer.raftAddress().equals(address)) {
-            strangers.remove(address);
+    /**
+     * Reconnects if an address has led to a server that advertises a different address. DNS is resolved only for new
+     * connections, and a connection to the wrong server would otherwise stay open.
+     */
+    private void checkAddress(String address, MemberInfo response) {
+        if (response.raftAddress().equals(address)) {
+            misroutedAddresses.remove(address);
             return;
         }
-        strangers.put(address, answer.nodeId());
+        misroutedAddresses.put(address, response.nodeId());
         if (channels.reconnect(address)) {
             group.others().stream()
                     .filter(peer -> peer.getAddress().equals(address))
@@ -117,9 +125,12 @@ public class PeerDirectory {
         }
     }
 
-    /** Which members' addresses lead to other servers, and what to do; empty if none do. */
+    /**
+     * Returns a warning that names the members whose addresses lead to other servers, or an empty string if there are
+     * none.
+     */
     public String wrongAddresses() {
-        String wrong = strangers.isEmpty()
+        String wrong = misroutedAddresses.isEmpty()
                 ? ""
                 : group.others().stream()
                         .map(this::wrongAddress)
@@ -129,21 +140,24 @@ public class PeerDirectory {
     }
 
     private String wrongAddress(RaftPeer member) {
-        String stranger = strangers.get(member.getAddress());
+        String stranger = misroutedAddresses.get(member.getAddress());
         return stranger == null
                 ? ""
                 : "the address " + member.getAddress() + " of " + Voter.nameOf(member.getId()) + " answers as "
                         + stranger;
     }
 
-    /** As {@link #wrongAddresses}, if they keep this member from its leader or from a majority. */
+    /**
+     * Returns the {@link #wrongAddresses} warning if those addresses cut this member off from its leader or from a
+     * quorum, and otherwise an empty string.
+     */
     public String cutOffReason() {
-        if (strangers.isEmpty()) {
+        if (misroutedAddresses.isEmpty()) {
             return "";
         }
         RaftPeer leader = group.leader();
         List<RaftPeer> lost = group.others().stream()
-                .filter(peer -> strangers.containsKey(peer.getAddress()))
+                .filter(peer -> misroutedAddresses.containsKey(peer.getAddress()))
                 .toList();
         return (leader != null && lost.contains(leader))
                         || 2 * lost.size() >= group.peers().size()
@@ -151,63 +165,76 @@ public class PeerDirectory {
                 : "";
     }
 
-    /** Which running servers cannot be called, and why, as the end of a message. Empty if there are none. */
+    /**
+     * Returns a message suffix that lists the running servers that cannot be called, with the reasons, or an empty
+     * string if there are none.
+     */
     public String refusals() {
         String wrong = wrongAddresses();
-        return refusals.entrySet().stream()
+        return rejections.entrySet().stream()
                 .map(server -> "; " + server.getKey() + ": " + server.getValue())
                 .collect(Collectors.joining("", "", wrong.isEmpty() ? "" : "; " + wrong));
     }
 
-    /** Why the last call to an address has failed although a server runs there; else null. */
+    /** Returns why a running server rejected the last call to an address, or null if there was no such rejection. */
     public @Nullable String refusalAt(String address) {
-        return refusals.get(address);
+        return rejections.get(address);
     }
 
-    private String whySilent(RaftPeer member) {
+    private String whyUnreachable(RaftPeer member) {
         String wrong = wrongAddress(member);
-        String problem = wrong.isEmpty() ? successors.getOrDefault(member.getId(), "") : wrong + CHECK_NAMES;
-        return problem.isEmpty() ? refusals.getOrDefault(member.getAddress(), MemberStatus.SILENT) : problem;
+        String problem = wrong.isEmpty() ? successorProblems.getOrDefault(member.getId(), "") : wrong + CHECK_NAMES;
+        return problem.isEmpty() ? rejections.getOrDefault(member.getAddress(), MemberStatus.SILENT) : problem;
     }
 
-    /** What a member says of itself. Null if it does not answer in time, or if another server has its address. */
+    /**
+     * Requests and caches a member's status. Returns null if the member does not respond in time, or another server has
+     * its address.
+     */
     public @Nullable MemberInfo fetchInfo(RaftPeer member) {
         long before = clock.micros();
         MemberInfo info = infoAt(member.getAddress());
         if (info == null || !info.is(member.getId())) {
             boolean sameName = info != null && info.nodeId().equals(Voter.nameOf(member.getId()));
-            successors.put(
+            successorProblems.put(
                     member.getId(), info != null && sameName ? info.details().problem() : "");
-            silent.add(member.getId());
+            unreachable.add(member.getId());
             return null;
         }
         long offset = offset(before, info.time(), clock.micros());
-        answers.put(member.getId(), new CachedInfo(info, System.nanoTime(), TimeUnit.MICROSECONDS.toMillis(offset)));
-        silent.remove(member.getId());
+        lastResponses.put(
+                member.getId(), new CachedInfo(info, System.nanoTime(), TimeUnit.MICROSECONDS.toMillis(offset)));
+        unreachable.remove(member.getId());
         return info;
     }
 
-    /** What those of the other members say that answer. Takes up to a second. */
+    /**
+     * Requests the status of all other voters in parallel, and returns the responses that arrive. Blocks for up to a
+     * second.
+     */
     public List<MemberInfo> fetchAll() {
         List<MemberInfo> all = new ArrayList<>();
         group.others().stream()
                 .map(member -> CompletableFuture.supplyAsync(() -> Optional.ofNullable(fetchInfo(member)), workers))
                 .toList()
-                .forEach(answer -> answer.join().ifPresent(all::add));
+                .forEach(response -> response.join().ifPresent(all::add));
         return all;
     }
 
-    /** Whether a member did not answer when it was last asked. */
+    /** Returns whether the last status request to a member failed. */
     public boolean wasUnreachable(RaftPeer member) {
-        return silent.contains(member.getId());
+        return unreachable.contains(member.getId());
     }
 
-    /** How far another clock is off at least, if it was read between two times of this one. */
+    /**
+     * Returns the smallest clock offset that explains a remote reading {@code other}, taken between the local readings
+     * {@code before} and {@code after}. A positive result means that the remote clock is ahead.
+     */
     public static long offset(long before, long other, long after) {
         return other > after ? other - after : Math.min(0, other - before);
     }
 
-    /** All members, this one first. Takes up to a second. */
+    /** Queries all members and returns their status, with this member first. Blocks for up to a second. */
     public List<MemberStatus> members() {
         List<MemberInfo> answered = fetchAll();
         MemberInfo own = self.get();
@@ -218,12 +245,13 @@ public class PeerDirectory {
             if (group.isSelf(peer)) {
                 continue;
             }
-            CachedInfo last = answers.get(peer.getId());
+            CachedInfo last = lastResponses.get(peer.getId());
             if (last != null) {
                 boolean reachable = answered.stream().anyMatch(info -> info.is(peer.getId()));
-                members.add(status(own, last, reachable ? "" : whySilent(peer), false));
+                members.add(status(own, last, reachable ? "" : whyUnreachable(peer), false));
             } else if (!Voter.nameOf(peer.getId()).equals(own.nodeId())) {
-                String problem = listed.vacancies().contains(peer) ? MemberStatus.beingReplaced(peer) : whySilent(peer);
+                String problem =
+                        listed.vacancies().contains(peer) ? MemberStatus.beingReplaced(peer) : whyUnreachable(peer);
                 members.add(MemberStatus.neverContacted(peer, own.erasedBlocks() > 0, problem));
             }
         }
@@ -231,15 +259,19 @@ public class PeerDirectory {
         return members;
     }
 
-    /** The result of the last {@link #members}. A member that serves asks every few seconds. */
+    /** Returns the cached result of the last {@link #members} call. A serving member refreshes it every few seconds. */
     public List<MemberStatus> newest() {
         return newest;
     }
 
-    /** @param silence why the member does not answer now; empty if it does */
-    private MemberStatus status(MemberInfo own, CachedInfo answer, String silence, boolean self) {
-        boolean reachable = silence.isEmpty();
-        MemberInfo info = answer.info();
+    /**
+     * Builds a member's status from its last response.
+     *
+     * @param unreachableReason why the member does not respond now; empty if it does
+     */
+    private MemberStatus status(MemberInfo own, CachedInfo response, String unreachableReason, boolean self) {
+        boolean reachable = unreachableReason.isEmpty();
+        MemberInfo info = response.info();
         return new MemberStatus(
                 info.nodeId(),
                 info.raftAddress(),
@@ -249,12 +281,12 @@ public class PeerDirectory {
                 reachable ? nodeAt(info.leader()) : "",
                 info.blocks(),
                 info.lastHash(),
-                self ? 0 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - answer.time()),
-                answer.clockOffsetMillis(),
+                self ? 0 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - response.time()),
+                response.clockOffsetMillis(),
                 info.holdsErased() || info.blocks() < own.erasedBlocks(),
                 reachable,
                 self,
-                reachable ? info.details().problem() : silence,
+                reachable ? info.details().problem() : unreachableReason,
                 reachable ? info.server().condition() : MemberCondition.NONE,
                 info.policy());
     }

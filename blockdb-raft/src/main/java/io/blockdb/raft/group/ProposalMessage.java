@@ -4,7 +4,7 @@ import org.apache.ratis.protocol.Message;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
-/** A proposal on its way into the Raft log of this member. */
+/** Wraps a proposal as a Ratis message for the local leader, and records whether Ratis has taken it for appending. */
 final class ProposalMessage implements Message {
 
     private final byte[] proposal;
@@ -14,7 +14,10 @@ final class ProposalMessage implements Message {
         this.proposal = proposal;
     }
 
-    /** Returns the proposal to be appended. From now on another leader may commit it, whatever Ratis answers. */
+    /**
+     * Returns the proposal's bytes for appending to the log. From now on the proposal may be committed, possibly by
+     * another leader, whatever Ratis replies.
+     */
     byte[] take() {
         taken = true;
         return proposal;

@@ -3,7 +3,7 @@ package io.blockdb.raft.group;
 import io.blockdb.raft.ratis.AwaitedCommits;
 import java.io.IOException;
 
-/** What the parts of a replica need of the server that holds it. */
+/** The server-wide state and services that the components of a replica use. */
 public interface ReplicaHost {
     MemberConfig config();
 
@@ -11,20 +11,23 @@ public interface ReplicaHost {
 
     AwaitedCommits awaitedCommits(int shard);
 
-    /** What all replicas of this server tell the others about it. */
+    /** Returns the server-wide status that every replica includes in its {@link MemberInfo}. */
     MemberInfo.ServerState state();
 
-    /** Whether this server belongs to the group of shard 0. */
+    /** Returns whether this server belongs to the Raft group of shard 0. */
     boolean isInCluster();
 
-    /** Whether the replica of a shard does not serve, cannot apply writes or is not up to date. */
+    /**
+     * Returns whether the local replica of a shard does not serve, cannot apply writes or is not up to date. Returns
+     * false if there is no such replica.
+     */
     boolean hasProblem(int shard);
 
-    /** The id of this server in Raft; empty before it has started. */
+    /** Returns this server's Raft peer ID, or an empty string before the Ratis server is created. */
     String peerId();
 
     boolean isClosing();
 
-    /** Finds and records where the replica of a shard leaves the history of another server's. */
+    /** Finds and persists the block at which the local replica of a shard forks from another server's. */
     void recordFork(int shard, MemberInfo other) throws IOException;
 }

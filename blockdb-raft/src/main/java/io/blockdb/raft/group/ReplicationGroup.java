@@ -31,34 +31,38 @@ import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Raft group of one shard, once this process belongs to it. A cluster without shards has only shard 0.
+ * This server's handle on the Raft group of one shard, as a facade over Ratis. An unsharded cluster has only shard 0.
+ * Ratis calls a server's instance of a group a <i>division</i>.
  *
- * <p>A peer id is the member's name, a tilde and a random part: a member whose directory was emptied must not vote as
- * if it remembered, so it comes back under another id.
+ * <p>A Raft peer ID consists of the node ID, a tilde and a random suffix. A member whose directory was wiped has
+ * forgotten its votes, so it must return under a new peer ID.
  *
- * <p>Threading: any thread. The simulation overrides the methods that call Ratis; {@code GroupContract} compares the
- * two.
+ * <p>Threading: thread-safe. The simulation overrides the methods that call Ratis, and {@code GroupContract} tests both
+ * implementations.
  */
 public class ReplicationGroup {
     private static final long CHANGE_TIMEOUT_MILLIS = 30_000;
     private static final long TRANSFER_TIMEOUT_MILLIS = 2_000;
     private static final long LOST_MILLIS = 2_000;
 
-    /** Set once the server exists, which needs the database, which needs this. */
-    private volatile @Nullable RaftServer started;
+    /**
+     * The Ratis server; null until {@link #use} sets it. The server needs the database, which in turn needs this
+     * object.
+     */
+    private volatile @Nullable RaftServer ratisServer;
 
     private final ClientId client = ClientId.randomId();
-    private final AtomicLong calls = new AtomicLong();
+    private final AtomicLong callIds = new AtomicLong();
 
     private final int shard;
 
-    /** The group while this process has left it for a time; else null. */
+    /** The group while this server's division is suspended, and otherwise null. */
     private volatile @Nullable RaftGroup suspended;
 
     private volatile boolean halted;
     private volatile boolean entering;
 
-    /** Work on the files of a group, while Ratis does not use them. */
+    /** An operation on a group's files that runs while Ratis has them closed. */
     @FunctionalInterface
     public interface Work {
         void run() throws IOException;
@@ -73,27 +77,27 @@ public class ReplicationGroup {
     }
 
     public void use(RaftServer server) {
-        started = server;
+        ratisServer = server;
     }
 
     private RaftServer server() throws IOException {
-        RaftServer server = started;
+        RaftServer server = ratisServer;
         if (server == null) {
             throw new IOException("Raft is not started yet");
         }
         return server;
     }
 
-    /** The group's id, or null if this process belongs to none. */
+    /** Returns the group's ID, even while it is suspended, or null if this server belongs to no group of the shard. */
     public @Nullable RaftGroupId id() {
-        RaftGroup away = suspended;
+        RaftGroup suspendedGroup = suspended;
         RaftGroupId running = runningId();
-        away = away == null ? suspended : away;
-        return running != null || away == null ? running : away.getGroupId();
+        suspendedGroup = suspendedGroup == null ? suspended : suspendedGroup;
+        return running != null || suspendedGroup == null ? running : suspendedGroup.getGroupId();
     }
 
     private @Nullable RaftGroupId runningId() {
-        RaftServer server = started;
+        RaftServer server = ratisServer;
         for (RaftGroupId id : server == null ? List.<RaftGroupId>of() : server.getGroupIds()) {
             if (GroupIds.shardOf(id) == shard) {
                 return id;
@@ -102,19 +106,22 @@ public class ReplicationGroup {
         return null;
     }
 
-    /** This process's part of the group; null if it has none, or while Ratis opens its log. */
+    /** Returns this server's Ratis division of the group, or null if it has none or Ratis is still opening the log. */
     public RaftServer.@Nullable Division division() {
         RaftGroupId id = runningId();
         try {
             RaftServer.Division division = id == null ? null : server().getDivision(id);
-            // Ratis lists a part before it has started, and throws until that part has its log.
+            // Ratis lists a division before it has started, and throws until the division has its log.
             return division == null || division.getRaftLog() == null ? null : division;
         } catch (IOException | IllegalStateException leavingOrStarting) {
             return null;
         }
     }
 
-    /** As {@link #division}, for threads that must not wait. Ratis creates a part in a thread that also opens logs. */
+    /**
+     * Returns the division without blocking, or null if it is absent, starting or suspended. {@link #division} may
+     * block, because Ratis creates divisions on a thread that also opens logs.
+     */
     public RaftServer.@Nullable Division activeDivision() {
         return isInactive() ? null : division();
     }
@@ -141,13 +148,16 @@ public class ReplicationGroup {
         return division != null && division.getInfo().isLeaderReady();
     }
 
-    /** As {@link #leads}, also before the first entry of this member's term is committed. */
+    /**
+     * Returns whether this member is the leader. Unlike {@link #leads}, this is true even before the first entry of its
+     * term is committed.
+     */
     public boolean isElected() {
         RaftServer.Division division = division();
         return division != null && division.getInfo().isLeader();
     }
 
-    /** The leader, or null if none is known. */
+    /** Returns the leader, or null if none is known. */
     public @Nullable RaftPeer leader() {
         RaftServer.Division division = division();
         RaftPeerId leader = division == null ? null : division.getInfo().getLeaderId();
@@ -156,60 +166,60 @@ public class ReplicationGroup {
                 : division.getRaftConf().getPeer(leader);
     }
 
-    /** Name of the leader, or an empty text if none is known. */
+    /** Returns the leader's node ID, or an empty string if no leader is known. */
     public String leaderId() {
         RaftServer.Division division = division();
         RaftPeerId leader = division == null ? null : division.getInfo().getLeaderId();
         return leader == null ? "" : Voter.nameOf(leader);
     }
 
-    /** The members that vote. */
+    /** Returns the voters in the local configuration. During a configuration change, these are the new voters. */
     public Collection<RaftPeer> peers() {
         RaftServer.Division division = division();
         if (division != null) {
             return division.getRaftConf().getCurrentPeers();
         }
-        RaftGroup away = suspended;
-        return away == null ? List.of() : away.getPeers();
+        RaftGroup suspendedGroup = suspended;
+        return suspendedGroup == null ? List.of() : suspendedGroup.getPeers();
     }
 
-    /** As {@link #peers}, and while the members change also those from before. */
+    /** Returns the voters, including those of the old configuration while a change is in progress. */
     public List<RaftPeer> currentAndFormerPeers() {
         RaftServer.Division division = division();
         return List.copyOf(division == null ? peers() : division.getRaftConf().getAllPeers());
     }
 
-    /** Whether {@link #peers} has this process. */
+    /** Returns whether this server is a voter in the local configuration. */
     public boolean listsSelf() {
         return peers().stream().anyMatch(this::isSelf);
     }
 
-    /** All voters but this process. */
+    /** Returns all voters except this server. */
     public List<RaftPeer> others() {
         return peers().stream().filter(peer -> !isSelf(peer)).toList();
     }
 
-    /** The other members if this one leads, else none. */
+    /** Returns the other voters if this member is the leader, and otherwise an empty list. */
     public List<RaftPeer> followers() {
         return leads() ? others() : List.of();
     }
 
-    /** As {@link #peers}, with the members that are being replaced. */
+    /** Returns the voters together with the vacancies, which are the members being replaced. */
     public GroupMembers members() {
         return GroupMembers.decode(peers());
     }
 
-    /** As {@link #others}, with the members that are being replaced. */
+    /** Returns all voters and vacancies except this server. */
     public List<RaftPeer> otherMembers() {
         return members().all().stream().filter(member -> !isSelf(member)).toList();
     }
 
-    /** The names of all {@link #members}. */
+    /** Returns the node IDs of all voters and vacancies. */
     public Set<String> names() {
         return members().all().stream().map(peer -> Voter.nameOf(peer.getId())).collect(Collectors.toSet());
     }
 
-    /** The voter of a name, or null. */
+    /** Returns the voter with a node ID, or null if there is none. */
     public @Nullable RaftPeer find(String nodeId) {
         return peers().stream()
                 .filter(peer -> Voter.nameOf(peer.getId()).equals(nodeId))
@@ -217,7 +227,7 @@ public class ReplicationGroup {
                 .orElse(null);
     }
 
-    /** Appends a proposal to the log, if this member leads. */
+    /** Appends a proposal to the Raft log if this member is the leader, without waiting for the commit. */
     public SubmitOutcome submit(byte[] proposal) {
         RaftServer.Division division = activeDivision();
         if (division == null) {
@@ -232,7 +242,7 @@ public class ReplicationGroup {
                             .setClientId(client)
                             .setServerId(server().getId())
                             .setGroupId(division.getMemberId().getGroupId())
-                            .setCallId(calls.incrementAndGet())
+                            .setCallId(callIds.incrementAndGet())
                             .setMessage(submission)
                             .setType(RaftClientRequest.writeRequestType())
                             .build());
@@ -243,33 +253,36 @@ public class ReplicationGroup {
         return reply.isDone() && !submission.isTaken() ? SubmitOutcome.NOT_APPENDED : SubmitOutcome.UNKNOWN;
     }
 
-    /** Creates a group of this process alone. Only shard 0 has a {@code Generation}. */
+    /** Creates a new Raft group with this server as its only voter. The {@code generation} is used only for shard 0. */
     public void form(RaftPeer self, long generation) throws IOException {
         enter(RaftGroup.valueOf(GroupIds.generate(shard, generation), self));
     }
 
-    /** Stops taking part, and keeps the log, so that this process can go on later. */
+    /** Stops this server's division, and keeps its log so that {@link #resume} can restart it. */
     public synchronized void suspend() throws IOException {
         RaftServer.Division division = division();
         if (division != null) {
             suspended = division.getGroup();
             prepareClosing();
             check(server().groupManagement(GroupManagementRequest.newRemove(
-                    client, server().getId(), calls.incrementAndGet(), require(), false, false)));
+                    client, server().getId(), callIds.incrementAndGet(), require(), false, false)));
         }
     }
 
-    /** Takes part again after {@link #suspend}, from what is on the disk. */
+    /** Restarts a suspended division from its files on disk, unless the group was {@linkplain #halt halted}. */
     public synchronized void resume() throws IOException {
-        RaftGroup away = suspended;
-        if (away != null && !halted) {
+        RaftGroup suspendedGroup = suspended;
+        if (suspendedGroup != null && !halted) {
             check(server().groupManagement(GroupManagementRequest.newAdd(
-                    client, server().getId(), calls.incrementAndGet(), away, false)));
+                    client, server().getId(), callIds.incrementAndGet(), suspendedGroup, false)));
             suspended = null;
         }
     }
 
-    /** Suspends, does some work, and resumes. */
+    /**
+     * Suspends the division, runs {@code meanwhile}, and resumes the division. Does nothing if there is no group, or it
+     * was halted.
+     */
     public synchronized void restart(Work meanwhile) throws IOException {
         if (id() == null || halted) {
             return;
@@ -282,7 +295,7 @@ public class ReplicationGroup {
         }
     }
 
-    /** Suspends until this process ends. */
+    /** Suspends the division until this process ends. */
     public void halt() throws IOException {
         halted = true;
         suspend();
@@ -292,35 +305,38 @@ public class ReplicationGroup {
         return halted;
     }
 
-    /** Whether Ratis has ended this process's part of the group by itself. */
+    /** Returns whether Ratis has closed this server's division by itself. */
     public synchronized boolean hasStopped() {
         RaftServer.Division division = division();
         return division != null && !division.getInfo().isAlive();
     }
 
-    /** Has Ratis open new connections to a member. Takes seconds. */
+    /** Makes Ratis open new connections to a member. May block for seconds. */
     public void reconnect(RaftPeerId member) {
-        RaftServer server = started;
+        RaftServer server = ratisServer;
         if (server != null) {
             Divisions.reconnect(server, member);
         }
     }
 
     /**
-     * Takes part in a group, whose leader adds this process afterwards. {@link #suspend} waits meanwhile, because Ratis
-     * cannot end a part that is still starting.
+     * Creates and starts this server's division of a group. A joining server must then be added by the leader.
+     * {@link #suspend} blocks meanwhile, because Ratis cannot close a division that is still starting.
      */
     public synchronized void enter(RaftGroup group) throws IOException {
         entering = true;
         try {
             check(server().groupManagement(GroupManagementRequest.newAdd(
-                    client, server().getId(), calls.incrementAndGet(), group, true)));
+                    client, server().getId(), callIds.incrementAndGet(), group, true)));
         } finally {
             entering = false;
         }
     }
 
-    /** Must precede each end of this process's part of the group. */
+    /**
+     * Stops the log's cache eviction thread, which could deadlock with closing. Must be called before the division is
+     * closed.
+     */
     public void prepareClosing() {
         RaftServer.Division division = division();
         if (division != null && division.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING) {
@@ -328,29 +344,32 @@ public class ReplicationGroup {
         }
     }
 
-    /** Whether this process's part of the group is suspended, or has not finished starting. */
+    /** Returns whether this server's division is suspended, or has not finished starting. */
     public boolean isInactive() {
         return entering || suspended != null;
     }
 
-    /** Leaves the group, which has removed this process. Its log stays on the disk. */
+    /** Stops the division and forgets the group, which has removed this server. The log stays on disk. */
     public synchronized void leave() throws IOException {
         suspend();
         suspended = null;
     }
 
-    /** Whether a change of the members is under way. */
+    /** Returns whether the local configuration is a joint one, which means that a change is in progress. */
     public boolean isChanging() {
         RaftServer.Division division = division();
         return division != null && !division.getRaftConf().getPreviousPeers().isEmpty();
     }
 
     public boolean isSelf(RaftPeer peer) {
-        RaftServer server = started;
+        RaftServer server = ratisServer;
         return server != null && peer.getId().equals(server.getId());
     }
 
-    /** How long ago a follower last answered this member, which leads. */
+    /**
+     * Returns the milliseconds since a follower last responded to this leader, or {@link Long#MAX_VALUE} if this member
+     * does not lead that follower.
+     */
     public long silenceMillis(RaftPeer follower) {
         RaftServer.Division division = division();
         if (division != null) {
@@ -364,28 +383,29 @@ public class ReplicationGroup {
         return Long.MAX_VALUE;
     }
 
-    /** Whether a follower has not answered this member, which leads, for a while. */
+    /** Returns whether a follower has not responded to this leader for more than two seconds. */
     public boolean isLost(RaftPeer follower) {
         return silenceMillis(follower) > LOST_MILLIS;
     }
 
     /**
-     * The list that the next change starts from.
+     * Returns the committed configuration, on which the next change must be based.
      *
-     * @throws IOException unless this member leads, has committed an entry of its term, and has committed the last
-     *     change
+     * @throws IOException unless this member is the leader, has committed an entry of its term, and has committed the
+     *     last change
      */
     public GroupMembers committedMembers() throws IOException {
         return GroupMembers.decode(Divisions.committedMembers(requireDivision()));
     }
 
     /**
-     * Changes the members; only on the leader. Returns when the change is committed.
+     * Changes the Raft configuration on the leader, and returns when the change is committed.
      *
-     * <p>At most one id may come or go. A new leader of Ratis uses the new list alone, even if the joint list was never
-     * committed. So each majority of the new list must have a member in common with each majority of the old one.
+     * <p>At most one voter may be added or removed. A new Ratis leader uses the new configuration alone, even if the
+     * joint configuration was never committed. Every quorum of the new configuration must therefore overlap every
+     * quorum of the old one.
      *
-     * @param current the {@link #committedMembers} as they must be now
+     * @param current the expected {@link #committedMembers}; the change fails if they differ
      */
     public void setMembers(GroupMembers current, GroupMembers next) throws IOException {
         if (current.changedVoters(next) > 1) {
@@ -395,7 +415,7 @@ public class ReplicationGroup {
                 requireDivision(),
                 peers -> Set.copyOf(GroupMembers.decode(peers).all()).equals(Set.copyOf(current.all())),
                 new SetConfigurationRequest(
-                        client, server().getId(), require(), calls.incrementAndGet(), next.encode())));
+                        client, server().getId(), require(), callIds.incrementAndGet(), next.encode())));
     }
 
     private RaftServer.Division requireDivision() throws IOException {
@@ -415,7 +435,8 @@ public class ReplicationGroup {
     }
 
     /**
-     * Makes this member a candidate now, unless a newer term has begun. A leader sends the same request to hand over.
+     * Makes this follower a candidate immediately, unless a newer term has begun. This uses the same request as a
+     * leadership transfer.
      */
     public void campaign(RaftPeerId formerLeader) throws IOException {
         RaftServer.Division division = division();
@@ -425,19 +446,22 @@ public class ReplicationGroup {
         Divisions.campaign(division, formerLeader);
     }
 
-    /** Asks a follower to become a candidate now. Returns false if it refuses, as it does while it lacks entries. */
+    /**
+     * Asks a follower to start an election immediately. Returns false if the follower rejects the request, as it does
+     * while it lacks entries.
+     */
     public boolean nominate(RaftPeerId follower) throws IOException {
         RaftServer.Division division = division();
         return division != null && Divisions.nominate(division, follower);
     }
 
-    /** Hands the lead to a follower. */
+    /** Transfers leadership to a follower, and waits up to two seconds for the result. */
     public void transferLeadership(RaftPeer follower) throws IOException {
         RaftClientReply reply = server().transferLeadership(new TransferLeadershipRequest(
                 client,
                 server().getId(),
                 require(),
-                calls.incrementAndGet(),
+                callIds.incrementAndGet(),
                 follower.getId(),
                 TRANSFER_TIMEOUT_MILLIS));
         RaftServer.Division division = division();
@@ -447,17 +471,18 @@ public class ReplicationGroup {
         check(reply);
     }
 
-    /** Syncs the ledger as far as the log was applied, and lets Ratis delete what comes before. */
+    /** Takes a Ratis snapshot: syncs the ledger up to the applied index, and lets Ratis purge the log up to there. */
     public void compactLog() throws IOException {
-        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CHANGE_TIMEOUT_MILLIS);
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CHANGE_TIMEOUT_MILLIS);
         while (true) {
             try {
                 check(server().snapshotManagement(SnapshotManagementRequest.newCreate(
-                        client, server().getId(), require(), calls.incrementAndGet(), CHANGE_TIMEOUT_MILLIS, 1)));
+                        client, server().getId(), require(), callIds.incrementAndGet(), CHANGE_TIMEOUT_MILLIS, 1)));
                 return;
             } catch (TimeoutIOException timeout) {
-                // Ratis never cancels the timer of a request. It ends whichever request is waiting then.
-                if (System.nanoTime() - end >= 0) {
+                // Change "purge after an earlier timer": retry until the real deadline. Ratis never cancels the timer
+                // of an earlier snapshot request, which then fails whichever request is pending.
+                if (System.nanoTime() - deadline >= 0) {
                     throw timeout;
                 }
             }

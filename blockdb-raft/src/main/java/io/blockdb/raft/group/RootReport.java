@@ -7,9 +7,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A member's statement that it has applied some blocks, and that they have this root.
+ * A member's report that it has applied {@code blocks} blocks, and that their Merkle root is {@code root}.
  *
- * @param member its id in Raft
+ * @param member the member's Raft peer ID
  */
 public record RootReport(String member, long blocks, Hash root) {
     private static final int MEMBER_AT = Long.BYTES + Hash.LENGTH;

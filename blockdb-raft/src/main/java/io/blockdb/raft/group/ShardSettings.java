@@ -5,17 +5,17 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a cluster spreads its keys.
+ * The sharding settings of a cluster member.
  *
- * @param shards the number of ledgers; fixed when the cluster is created
- * @param replicas how many members hold each ledger; fixed then too
- * @param moveBytesPerSecond how fast this member copies a shard that moves to it; 0: without a limit
- * @param turns how many shards of this member may be in a round of Raft at once
+ * @param shards the number of shards, which is fixed when the cluster is created
+ * @param replicas the replication factor, which is also fixed then
+ * @param moveBytesPerSecond the rate limit for copying a shard that moves to this member; 0 for no limit
+ * @param turns how many of this member's shards may run a Raft round at the same time
  */
 public record ShardSettings(int shards, int replicas, long moveBytesPerSecond, int turns) {
     public static final ShardSettings ONE_LEDGER = new ShardSettings(1, 1, 0);
 
-    /** With a turn for every two processors. */
+    /** Creates settings that allow one concurrent Raft round for every two processors. */
     public ShardSettings(int shards, int replicas, long moveBytesPerSecond) {
         this(
                 shards,
@@ -24,7 +24,11 @@ public record ShardSettings(int shards, int replicas, long moveBytesPerSecond, i
                 Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
     }
 
-    /** @throws IOException if the ledger of shard 0 was created with other settings */
+    /**
+     * Checks these settings against the layout stored in shard 0, which is null for an unsharded ledger.
+     *
+     * @throws IOException if the cluster was created with another shard count or replication factor
+     */
     public void check(@Nullable ShardLayout layout) throws IOException {
         if (layout == null && shards > 1) {
             throw new IOException(

@@ -10,71 +10,80 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a member does while it cannot apply entries, because its disk is full or its index cannot be flushed.
+ * Handles a period in which a member cannot apply Raft entries, because its disk is full or its LSM index cannot be
+ * flushed.
  *
- * <p>A follower keeps its vote, stores further entries in its Raft log, and tries again. A leader gives up the lead by
- * leaving its group for a moment. A member leaves its group for longer if its disk has no room for the Raft log, or its
- * heap none for the entries that wait.
+ * <p>A follower keeps voting, stores further entries in its Raft log, and retries. A leader gives up leadership by
+ * briefly suspending its Raft group. Any member suspends its group for longer if the disk has no space for the Raft
+ * log, or the unapplied entries exceed their share of the heap.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class ApplyStall {
     private static final Logger LOG = LoggerFactory.getLogger(ApplyStall.class);
 
-    /** With less free space, the Raft log may not grow. */
-    private static final long LOG_ROOM_BYTES = 32L << 20;
+    /** The free disk space that the Raft log needs in order to grow. */
+    private static final long LOG_FREE_BYTES_MIN = 32L << 20;
 
-    /** How long a member stays away after its heap was in danger. */
+    /** The minimum time that the group stays suspended after the backlog has exceeded its memory limit. */
     private static final long BACKLOG_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final String nodeId;
     private final long backlogBytesMax;
-    private final FreeSpace ledgerRoom;
+    private final FreeSpace ledgerFreeSpace;
     private final ReplicationGroup group;
     private final Proposer proposer;
-    private final FreeSpace free;
+    private final FreeSpace diskFreeSpace;
 
     private volatile @Nullable IOException cause;
 
-    /** Whether this member has left its group, to take part again. */
-    private volatile boolean away;
+    /** Whether the Raft group is, or is about to be, suspended because of this stall. {@link #tick} resumes it. */
+    private volatile boolean suspended;
 
-    /** When this member has last left because of the entries that wait; null if that was not the reason. */
+    /**
+     * The {@code System.nanoTime()} at which the backlog exceeded its memory limit; null if the last failed attempt was
+     * within the limit.
+     */
     private volatile @Nullable Long overflowedAt;
 
-    /** Tells the free bytes on the disk. */
+    /** Supplies an amount of free disk space, in bytes. */
     @FunctionalInterface
     interface FreeSpace {
         long bytes() throws IOException;
     }
 
     /**
-     * @param free the space of the disk
-     * @param ledgerRoom the part of it that the ledger may use
-     * @param backlogBytesMax how much memory the entries may take that wait
+     * Creates the stall handler for one replica.
+     *
+     * @param diskFreeSpace the disk's free space
+     * @param ledgerFreeSpace the part of the free space that the ledger may use
+     * @param backlogBytesMax the memory limit for entries that are waiting to be applied
      */
     ApplyStall(
             String nodeId,
             ReplicationGroup group,
             Proposer proposer,
-            FreeSpace free,
-            FreeSpace ledgerRoom,
+            FreeSpace diskFreeSpace,
+            FreeSpace ledgerFreeSpace,
             long backlogBytesMax) {
-        this.ledgerRoom = ledgerRoom;
+        this.ledgerFreeSpace = ledgerFreeSpace;
         this.backlogBytesMax = backlogBytesMax;
         this.nodeId = nodeId;
         this.group = group;
         this.proposer = proposer;
-        this.free = free;
+        this.diskFreeSpace = diskFreeSpace;
     }
 
-    /** Why entries cannot be applied now, or null if they can. */
+    /** Returns why entries cannot be applied now, or null if they can. */
     @Nullable
     IOException cause() {
         return cause;
     }
 
-    /** An entry could not be applied. Returns whether to try again; if not, this member leaves its group. */
+    /**
+     * Records that an entry could not be applied, and rejects new writes. Returns whether to retry the entry; if not,
+     * the Raft group must be suspended.
+     */
     boolean begin(IOException failure, long backlogBytes) {
         RaftServer.Division division = group.division();
         if (division == null || !division.getInfo().isAlive()) {
@@ -87,11 +96,13 @@ final class ApplyStall {
         proposer.refuse(failure);
         boolean othersCanLead = group.peers().size() > 1;
         overflowedAt = backlogBytes > backlogBytesMax ? System.nanoTime() : null;
-        away = (division.getInfo().isLeader() && othersCanLead) || !hasFreeSpace(free) || overflowedAt != null;
-        return !away;
+        suspended = (division.getInfo().isLeader() && othersCanLead)
+                || !hasFreeSpace(diskFreeSpace)
+                || overflowedAt != null;
+        return !suspended;
     }
 
-    /** An entry was applied. */
+    /** Ends the stall, if there is one, and accepts writes again. Called after an entry was applied. */
     void end() {
         if (cause == null) {
             return;
@@ -103,30 +114,34 @@ final class ApplyStall {
 
     private static boolean hasFreeSpace(FreeSpace space) {
         try {
-            return space.bytes() > LOG_ROOM_BYTES;
+            return space.bytes() > LOG_FREE_BYTES_MIN;
         } catch (IOException e) {
             LOG.warn("the free space cannot be read: {}", e.toString());
             return true;
         }
     }
 
-    /** Takes part in the group again as soon as possible. Returns whether this member had left it. */
+    /**
+     * Suspends the Raft group if {@link #begin} has decided so, and resumes it as soon as disk space and memory allow.
+     * Returns whether a suspension was pending or in effect.
+     */
     synchronized boolean tick() {
-        if (!away) {
+        if (!suspended) {
             return false;
         }
         try {
             group.suspend();
             Long overflow = overflowedAt;
-            if (!hasFreeSpace(free)
+            if (!hasFreeSpace(diskFreeSpace)
                     || (overflow != null
-                            && (System.nanoTime() - overflow < BACKLOG_PAUSE_NANOS || !hasFreeSpace(ledgerRoom)))) {
+                            && (System.nanoTime() - overflow < BACKLOG_PAUSE_NANOS
+                                    || !hasFreeSpace(ledgerFreeSpace)))) {
                 return true;
             }
-            away = false;
+            suspended = false;
             group.resume();
         } catch (IOException e) {
-            away = true;
+            suspended = true;
             LOG.warn("{} cannot take part in its group again yet: {}", nodeId, e.toString());
         }
         return true;

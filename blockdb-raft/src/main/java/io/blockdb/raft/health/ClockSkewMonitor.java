@@ -23,30 +23,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the clocks of the members for the votes of the {@link AgreedClock}, and reports those that differ.
+ * Samples the members' clocks for the votes of the {@link AgreedClock}, and reports clock skew.
  *
- * <p>Threading: {@link #tick} in one thread at a time; the other methods in any. A vote takes up to a second.
+ * <p>Threading: only one thread at a time may call {@link #tick}. The other methods are thread-safe. A vote blocks for
+ * up to a second.
  */
 public final class ClockSkewMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(ClockSkewMonitor.class);
-    private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long VOTE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** An answer that took longer says too little about a clock. */
-    private static final long ANSWER_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
+    /** The maximum round-trip time of a usable clock sample. A slower response is too imprecise. */
+    private static final long ROUND_TRIP_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
 
     private final ReplicaHost host;
     private final AgreedClock clock;
-    private final long maxMillis;
+    private final long maxSkewMillis;
     private final ReplicationGroup group;
     private final PeerDirectory peerDirectory;
     private final Executor workers;
-    private long looked = System.nanoTime() - LOOK_NANOS;
+    private long lastReportNanos = System.nanoTime() - VOTE_INTERVAL_NANOS;
     private volatile String warning = "";
 
-    /** An answer, with the monotonic times before and after it. */
+    /**
+     * A clock sample from one member, with the local {@code System.nanoTime()} before the request and after the
+     * response.
+     */
     private record TimedAnswer(String member, long time, MemberInfo.ServerState server, long asked, long answered) {
         boolean isPrompt() {
-            return answered - asked <= ANSWER_NANOS_MAX;
+            return answered - asked <= ROUND_TRIP_NANOS_MAX;
         }
 
         ClockReading at(long nanos) {
@@ -61,41 +65,49 @@ public final class ClockSkewMonitor {
     public ClockSkewMonitor(ReplicaHost host, ReplicationGroup group, PeerDirectory peerDirectory, Executor workers) {
         this.host = host;
         this.clock = host.config().clock();
-        this.maxMillis = host.config().times().maxClockSkew().toMillis();
+        this.maxSkewMillis = host.config().times().maxClockSkew().toMillis();
         this.group = group;
         this.peerDirectory = peerDirectory;
         this.workers = workers;
     }
 
-    /** Which clocks differ too much from this member's; empty if none do. */
+    /**
+     * Returns a warning that names the members whose clocks differ too much from this member's, or an empty string if
+     * there are none.
+     */
     public String warning() {
         return warning;
     }
 
-    /** A leader also signs requests to buckets with its machine's clock, so one that is outvoted hands over. */
+    /**
+     * Returns whether this member's clock is good enough for a leader. A member whose clock is outvoted must not lead,
+     * because a leader also signs requests to backup buckets with its machine's clock.
+     */
     public boolean canLead() {
         return clock.deviation().isEmpty() && (clock.refusal().isEmpty() || !clock.isSet());
     }
 
     /**
-     * Called once a second. Looks at the clocks now and then, and each time while something is wrong.
+     * Holds a clock vote every five seconds, and on every call while the time is unset or in doubt. Called once a
+     * second.
      *
-     * @param entered whether this member belongs to its group and has caught up
+     * @param serving whether this member belongs to its group and has caught up
      */
-    public void tick(boolean entered) {
-        boolean due = System.nanoTime() - looked >= LOOK_NANOS
+    public void tick(boolean serving) {
+        boolean due = System.nanoTime() - lastReportNanos >= VOTE_INTERVAL_NANOS
                 || !peerDirectory.wrongAddresses().isEmpty();
-        if (entered && (due || !clock.isSet() || !clock.isOwn() || clock.doubt() != null || clock.jumpMicros() != 0)) {
+        if (serving && (due || !clock.isSet() || !clock.isOwn() || clock.doubt() != null || clock.jumpMicros() != 0)) {
             vote();
         }
-        if (entered && due) {
-            looked = System.nanoTime();
+        if (serving && due) {
+            lastReportNanos = System.nanoTime();
             report();
         }
     }
 
     /**
-     * Shard 0 votes for the server, because every member holds it. A server that is not in it asks all that it knows.
+     * Holds a clock vote among the group's voters. Shard 0 votes for the whole server, because every member holds it.
+     * Another shard votes only while the server has no group for shard 0, and then also samples the configured peers.
      */
     public void vote() {
         Collection<RaftPeer> voters = group.peers();
@@ -113,7 +125,9 @@ public final class ClockSkewMonitor {
         }
     }
 
-    /** Fails unless the servers that are about to form a cluster agree on the time. */
+    /**
+     * Holds a clock vote among the servers that are about to form a cluster, and throws unless they agree on the time.
+     */
     public void requireTimeOfFounders() throws IOException {
         voteWith(host.config().peers());
         String refusal = clock.refusal();
@@ -124,19 +138,19 @@ public final class ClockSkewMonitor {
 
     private void voteWith(List<String> addresses) {
         List<CompletableFuture<Optional<TimedAnswer>>> asked = addresses.stream()
-                .map(address -> CompletableFuture.supplyAsync(() -> ask(address), workers))
+                .map(address -> CompletableFuture.supplyAsync(() -> sampleClock(address), workers))
                 .toList();
         List<TimedAnswer> answers = asked.stream()
                 .flatMap(answer -> answer.join().stream())
                 .filter(TimedAnswer::isPrompt)
                 .toList();
-        long skew = TimeUnit.MILLISECONDS.toMicros(maxMillis);
+        long skew = TimeUnit.MILLISECONDS.toMicros(maxSkewMillis);
         clock.confirmJump(
                 answers.stream().map(answer -> answer.at(System.nanoTime())).toList(), skew);
         long before = System.nanoTime();
         TimedAnswer own =
                 new TimedAnswer(host.config().nodeId(), clock.own().micros(), host.state(), before, System.nanoTime());
-        // A server has one vote, also if two addresses lead to it.
+        // Each server has one vote, even if two addresses lead to it.
         Map<String, ClockReading> readings = new LinkedHashMap<>();
         Stream.concat(Stream.of(own), answers.stream())
                 .forEach(answer -> readings.putIfAbsent(answer.member(), answer.at(own.answered())));
@@ -145,7 +159,7 @@ public final class ClockSkewMonitor {
         }
     }
 
-    private Optional<TimedAnswer> ask(String address) {
+    private Optional<TimedAnswer> sampleClock(String address) {
         long asked = System.nanoTime();
         return Optional.ofNullable(peerDirectory.infoAt(address))
                 .filter(info -> !isOfAnotherCluster(info))
@@ -153,8 +167,8 @@ public final class ClockSkewMonitor {
     }
 
     /**
-     * After a recovery, a member's address may lead to another generation. Its clock must not hide that this one has
-     * slept.
+     * Returns whether a server belongs to another Raft group, as a former peer may after a recovery. Its clock is
+     * ignored, because it could hide that this server was suspended.
      */
     private boolean isOfAnotherCluster(MemberInfo server) {
         RaftGroupId id = group.id();
@@ -164,7 +178,7 @@ public final class ClockSkewMonitor {
     private void report() {
         String nodeId = host.config().nodeId();
         String different = peerDirectory.members().stream()
-                .filter(member -> member.reachable() && Math.abs(member.clockOffsetMillis()) > maxMillis)
+                .filter(member -> member.reachable() && Math.abs(member.clockOffsetMillis()) > maxSkewMillis)
                 .map(member -> member.nodeId() + " is " + Math.abs(member.clockOffsetMillis()) + " ms "
                         + (member.clockOffsetMillis() > 0 ? "ahead" : "behind"))
                 .collect(Collectors.joining(", "));

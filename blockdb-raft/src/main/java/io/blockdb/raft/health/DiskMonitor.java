@@ -7,45 +7,48 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices that the disk of a replica hangs, fails or is full.
+ * Detects that a replica's disk hangs, fails or is nearly full.
  *
- * <p>It counts its own checks and not the time. So a process that is paused, or gets no processor, does not blame its
- * disk.
+ * <p>The age of a pending fsync is measured by counting checks, not by the clock. A process that is paused or starved
+ * of CPU time therefore does not report a hung disk.
  *
- * <p>Threading: {@link #check} and {@link #measureRoom} each in one thread at a time; the other methods in any. Only
- * {@link #measureRoom} waits for the disk.
+ * <p>Threading: only one thread at a time may call {@link #check}, and likewise {@link #measureRoom}. The other methods
+ * are thread-safe. Only {@link #measureRoom} blocks on the disk.
  */
 public final class DiskMonitor {
-    /** The time between two calls of {@link #check}. */
+    /** The interval at which {@link #check} must be called. */
     public static final long CHECK_MILLIS = 500;
 
     private static final Logger LOG = LoggerFactory.getLogger(DiskMonitor.class);
     private static final long SYNC_MILLIS_MAX = 4_000;
 
     /**
-     * A disk that has hung counts as slow for this many checks, so that it does not get the lead back between two
-     * syncs.
+     * For how many checks after a hang the disk still counts as slow, so that its member does not regain leadership
+     * between two slow fsyncs.
      */
     private static final int SLOW_CHECKS = 20;
 
-    /** The leader stops proposing while all that is under way still fits. */
-    private static final long ROOM_BYTES = 64L << 20;
+    /** The writable space below which a leader stops accepting proposals, so that the entries in flight still fit. */
+    private static final long WRITABLE_BYTES_MIN = 64L << 20;
 
     private final String name;
     private final SyncProbe probe;
     private final long limitMillis;
-    private final PendingSync ofLog = new PendingSync();
-    private final PendingSync ofProbe = new PendingSync();
+    private final PendingSync logSync = new PendingSync();
+    private final PendingSync probeSync = new PendingSync();
     private volatile int checksSinceHang = SLOW_CHECKS;
     private volatile boolean hasRoom = true;
 
-    /** Follows one write until it is synced, and then the newest one. */
+    /**
+     * Measures how long one write has been waiting for its fsync. Once that write is synced, it tracks the newest
+     * write.
+     */
     private static final class PendingSync {
         private long awaited = Long.MIN_VALUE;
         private long checks;
 
         long waitedMillis(long written, long synced) {
-            if (synced >= Math.min(awaited, written)) { // A new leader may have cut off the end of the log.
+            if (synced >= Math.min(awaited, written)) { // A new leader may have truncated the awaited entry.
                 awaited = written;
                 checks = 0;
             }
@@ -54,8 +57,11 @@ public final class DiskMonitor {
     }
 
     /**
-     * @param name what the log calls this replica
-     * @param election a sync may always take twice this timeout
+     * Creates the monitor for one replica.
+     *
+     * @param name the replica's name in log messages
+     * @param election the election timeout. An fsync is overdue after twice this time, or four seconds if that is
+     *     longer
      */
     public DiskMonitor(String name, SyncProbe probe, Duration election) {
         this.name = name;
@@ -64,14 +70,14 @@ public final class DiskMonitor {
     }
 
     /**
-     * Looks at the syncs that are under way.
+     * Updates the hang state from the pending fsyncs of the Raft log and the probe file.
      *
-     * @param appended the index of the last entry of the Raft log
-     * @param synced the index of the last one that is on the disk
+     * @param appended the index of the last entry in the Raft log
+     * @param synced the index of the last entry that is synced
      */
     public void check(long appended, long synced) {
         long waited =
-                Math.max(ofLog.waitedMillis(appended, synced), ofProbe.waitedMillis(probe.begun(), probe.ended()));
+                Math.max(logSync.waitedMillis(appended, synced), probeSync.waitedMillis(probe.begun(), probe.ended()));
         boolean hung = hangs();
         int next = Math.min(SLOW_CHECKS, checksSinceHang + 1);
         checksSinceHang = waited >= limitMillis ? 0 : next;
@@ -80,37 +86,39 @@ public final class DiskMonitor {
         }
     }
 
-    /** Asks the disk for its free space. */
+    /** Queries the file system for the ledger's writable space, and updates {@link #hasRoom()}. */
     public void measureRoom(Engine engine) {
         try {
-            hasRoom = engine.writableBytes() > ROOM_BYTES;
+            hasRoom = engine.writableBytes() > WRITABLE_BYTES_MIN;
         } catch (IOException e) {
             LOG.warn("the free space cannot be read: {}", e.toString());
         }
     }
 
-    /** Whether a sync is overdue now. */
+    /** Returns whether an fsync was overdue at the last check. */
     public boolean hangs() {
         return checksSinceHang == 0;
     }
 
-    /** What to tell of a disk that {@link #hangs}. */
+    /** Returns the operator's message for a disk that {@link #hangs}. */
     public String hangReason() {
         return "its disk has not finished a sync within " + limitMillis / 1000
                 + " seconds. Repair the disk, or replace the member";
     }
 
-    /** Whether the ledger could grow when that was last measured. */
+    /** Returns whether the ledger had enough writable space at the last measurement. */
     public boolean hasRoom() {
         return hasRoom;
     }
 
-    /** Whether the disk is good enough for a leader. */
+    /**
+     * Returns whether the disk is fit for a leader: it has not hung recently, and is neither failing nor nearly full.
+     */
     public boolean canLead() {
         return checksSinceHang == SLOW_CHECKS && fault().isEmpty();
     }
 
-    /** Says so if the disk is full or fails; else empty. */
+    /** Returns a message if the disk is nearly full or failing, and otherwise an empty string. */
     public String fault() {
         return hasRoom ? probe.failure() : "its disk is nearly full. Free some space";
     }

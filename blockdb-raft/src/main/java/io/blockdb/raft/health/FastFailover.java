@@ -23,21 +23,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts an election as soon as the leader's process has ended, without waiting for the election timeout.
+ * Starts an election as soon as the leader's process has died, without waiting for the election timeout.
  *
- * <p>The leader's machine then closes its connections and refuses new ones. Each follower that sees both asks the
- * others for their logs, and only the one with the longest log becomes a candidate. A wrong guess costs an election and
- * no data. A leader that is only silent is left to the timeout.
+ * <p>The leader's machine then closes the process's connections and rejects new ones. Each follower that observes both
+ * queries the others for their last log index, and only the one with the longest log becomes a candidate. A false alarm
+ * costs an election, but no data. A leader that merely stops responding is left to the election timeout.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class FastFailover {
 
     private static final Logger LOG = LoggerFactory.getLogger(FastFailover.class);
 
-    private static final int ANSWER_MILLIS = 2_000;
+    private static final int RPC_TIMEOUT_MILLIS = 2_000;
 
-    /** A process that ends may close its port a moment after its connections. */
+    /**
+     * How many times the leader's port is probed. A dying process may close its port slightly after its connections.
+     */
     private static final int ATTEMPTS = 3;
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -45,7 +47,7 @@ public final class FastFailover {
     private final ReplicationGroup group;
     private final MemberChannels channels;
     private final Executor workers;
-    private final AtomicBoolean looking = new AtomicBoolean();
+    private final AtomicBoolean checkRunning = new AtomicBoolean();
 
     public FastFailover(ReplicationGroup group, MemberChannels channels, Executor workers) {
         this.group = group;
@@ -53,16 +55,18 @@ public final class FastFailover {
         this.workers = workers;
     }
 
-    /** A call of another member broke off. Returns at once. */
+    /**
+     * Checks in the background whether the leader has died. Called when a Raft call from another member is cancelled.
+     */
     public void onConnectionLost() {
-        if (group.leader() != null && looking.compareAndSet(false, true)) {
+        if (group.leader() != null && checkRunning.compareAndSet(false, true)) {
             workers.execute(() -> {
                 try {
                     check();
                 } catch (IOException | RuntimeException e) {
                     LOG.debug("the election waits for its timeout", e);
                 } finally {
-                    looking.set(false);
+                    checkRunning.set(false);
                 }
             });
         }
@@ -85,7 +89,7 @@ public final class FastFailover {
     private boolean refusesConnections(RaftPeer leader) {
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             try {
-                MemberService.info(channels.to(leader), ANSWER_MILLIS);
+                MemberService.info(channels.to(leader), RPC_TIMEOUT_MILLIS);
                 return false;
             } catch (IOException e) {
                 for (Throwable cause = e; cause != null; cause = cause.getCause()) {
@@ -99,17 +103,20 @@ public final class FastFailover {
         return false;
     }
 
-    /** Whether a majority answers, and none of them has a longer log, or the same log and a smaller id. */
+    /**
+     * Returns whether this follower should be the candidate: it forms a quorum with the followers that respond in its
+     * term, and no respondent has a longer log, or an equal log and a smaller peer ID.
+     */
     private boolean isBestCandidate(RaftServer.Division division, RaftPeer leader) {
         Collection<RaftPeer> peers = group.peers();
-        List<CompletableFuture<Optional<LogState>>> asked = peers.stream()
+        List<CompletableFuture<Optional<LogState>>> responses = peers.stream()
                 .filter(peer -> !peer.equals(leader) && !peer.getId().equals(division.getId()))
                 .map(peer -> MemberService.logState(channels, peer)
-                        .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+                        .orTimeout(RPC_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                         .handle((state, failure) -> Optional.ofNullable(state)))
                 .toList();
         List<LogState> others =
-                asked.stream().flatMap(each -> each.join().stream()).toList();
+                responses.stream().flatMap(each -> each.join().stream()).toList();
         LogState own = LogState.of(division);
         Comparator<LogState> bestFirst =
                 Comparator.comparingLong(LogState::last).reversed().thenComparing(LogState::peerId);

@@ -25,17 +25,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices why a member does not follow its leader, and repairs what can be repaired: a {@link ApplyStall}, a lack of
- * {@link ReplicationProgress}, a dead connection, or a division that Ratis has closed while the member was joining or
+ * Detects why a replica does not keep up with its leader, and repairs what it can: an {@link ApplyStall}, a lack of
+ * {@link ReplicationProgress}, a dead connection, or a division that Ratis closed while the member was joining or
  * leaving. Any other failure lasts until the process ends.
  *
- * <p>Threading: {@link #check} and {@link #repair} each in one thread at a time; the other methods in any.
+ * <p>Threading: only one thread at a time may call {@link #check}, and likewise {@link #repair}. The other methods are
+ * thread-safe.
  */
 public final class FaultMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(FaultMonitor.class);
 
-    /** The entries that wait to be applied may take this share of the heap, in all shards together. */
-    private static final int BACKLOG_SHARE = 8;
+    /**
+     * The maximum heap size is divided by this number to limit the memory for unapplied entries, in all shards
+     * together.
+     */
+    private static final int BACKLOG_HEAP_DIVISOR = 8;
 
     private final ReplicaHost host;
     private final String nodeId;
@@ -53,7 +57,7 @@ public final class FaultMonitor {
 
     private volatile @Nullable Throwable failure;
 
-    /** How many blocks the ledger had when an entry could last not be applied. */
+    /** The ledger's block count at the last failed attempt to apply an entry. */
     private volatile long blocksAtDelay;
 
     public FaultMonitor(
@@ -83,7 +87,7 @@ public final class FaultMonitor {
                 () -> config.options().environment().fileSystem().usableSpace(config.directory()),
                 () -> engine.get().writableBytes(),
                 Runtime.getRuntime().maxMemory()
-                        / BACKLOG_SHARE
+                        / BACKLOG_HEAP_DIVISOR
                         / host.settings().shards());
         this.progress = new ReplicationProgress(group, channels, engine, applied);
         this.watchdog = new StallWatchdog(
@@ -95,27 +99,37 @@ public final class FaultMonitor {
                 group, host.awaitedCommits(group.shard()), peer -> workers.execute(() -> group.reconnect(peer)));
     }
 
-    /** As {@code RaftMember.failure}. */
+    /**
+     * Returns the fatal error that took this member out of its Raft group until the process is restarted, or null if
+     * there is none.
+     */
     public @Nullable Throwable failure() {
         return failure;
     }
 
-    /** As {@code RaftMember.delay}. If the others are as slow as this member, its clients may as well wait here. */
+    /**
+     * Returns the temporary error that keeps this member from applying writes, or null if there is none. A hung disk
+     * counts only if the cluster has committed entries that this member lacks. Otherwise the other members are just as
+     * slow, and clients may as well wait here.
+     */
     public @Nullable Throwable delay() {
         return disk.hangs() && progress.lacksCommitted() ? new IOException(disk.hangReason()) : applyStall.cause();
     }
 
-    /** Why this member does not keep up; empty if it does. */
+    /** Returns why this member does not keep up with the leader, or an empty string if it does. */
     public String lag() {
         return disk.hangs() ? disk.hangReason() : progress.problem();
     }
 
-    /** Whether this member stores and applies entries as a leader must. */
+    /** Returns whether this member stores and applies entries reliably enough to be the leader. */
     public boolean canLead() {
         return disk.canLead() && !progress.isStalled();
     }
 
-    /** Each task has a worker of its own, because the check must go on while the others wait for the disk. */
+    /**
+     * Schedules the periodic disk checks. Each runs on its own worker, because hang detection must continue while the
+     * other checks block on the disk.
+     */
     public void watchDisk(MemberThreads threads, SyncProbe probe) {
         threads.everyInWorker(DiskMonitor.CHECK_MILLIS, this::checkDisk);
         threads.everyInWorker(DiskMonitor.CHECK_MILLIS, () -> disk.measureRoom(engine.get()));
@@ -144,13 +158,16 @@ public final class FaultMonitor {
         return watchdog.restarts();
     }
 
-    /** This member takes no more writes until it is restarted. */
+    /** Records a fatal error, and fails all pending and future writes until the process is restarted. */
     public void fail(Throwable cause) {
         failure = cause;
         proposer.failAll(cause);
     }
 
-    /** As {@code LedgerStateMachine.Listener.delayed}. */
+    /**
+     * Handles an entry that cannot be applied now. Returns whether to retry it; if not, the Raft group is suspended in
+     * the background.
+     */
     public boolean delayed(IOException cause, long backlogBytes) {
         blocksAtDelay = BlockTransfer.blocks(engine.get());
         boolean triesAgain = applyStall.begin(cause, backlogBytes);
@@ -160,34 +177,35 @@ public final class FaultMonitor {
         return triesAgain;
     }
 
-    /** An entry was applied. */
+    /** Ends any apply stall. Called after an entry was applied. */
     public void applied() {
         applyStall.end();
     }
 
-    /** Called once a second. Returns at once. */
+    /** Checks the replication progress and the connections without blocking. Called once a second. */
     public void check() {
         progress.check();
         deadConnections.check();
     }
 
     /**
-     * Called once a second. May take seconds.
+     * Repairs a stalled or stopped replica, where that is possible. Called once a second, and may block for seconds.
      *
-     * @param entered whether this member belongs to its group and has caught up
+     * @param serving whether this member belongs to its group and has caught up
      * @param halt takes this member out of its group until the process ends
      */
-    public void repair(boolean entered, Consumer<IOException> halt) {
-        // The votes and the log of this member lie in a directory that is no longer its own.
-        if (failure == null && entered && engine.get().writeFailure() instanceof LockLostException lost) {
+    public void repair(boolean serving, Consumer<IOException> halt) {
+        // Another process may now own the directory with this member's votes and log, so stop voting.
+        if (failure == null && serving && engine.get().writeFailure() instanceof LockLostException lost) {
             halt.accept(lost);
         }
-        // A restart needs the disk, and would occupy a thread of Ratis that all groups share.
+        // Do not restart Raft while the disk hangs: that would block a Ratis thread that all groups share.
         if (disk.hangs() || applyStall.tick() || failure != null) {
             return;
         }
         if (applyStall.cause() != null) {
-            // The entry may have come as a fetched block. Then nothing is applied until another member writes.
+            // A block transfer may have delivered the stalled entry. Nothing more would then be applied until another
+            // member writes, so end the stall here.
             if (!snapshotInstaller.isRunning() && BlockTransfer.blocks(engine.get()) > blocksAtDelay) {
                 applyStall.end();
             }
@@ -195,7 +213,7 @@ public final class FaultMonitor {
         }
         if (!group.hasStopped()) {
             watchdog.check(group.listsSelf() ? progress.stalledMillis() : 0);
-        } else if (entered && group.listsSelf()) {
+        } else if (serving && group.listsSelf()) {
             Throwable cause = new IOException("Raft has stopped on this member; the messages before this one say why");
             LOG.error("{} has left its group: {}", nodeId, cause.getMessage());
             fail(cause);
@@ -205,8 +223,9 @@ public final class FaultMonitor {
     }
 
     /**
-     * Ratis closes a division whose election timeout ends while its list of members lacks it, because it joins or
-     * leaves. The next leader may need its vote, so the division must come back with the same id and log.
+     * Restarts a division that Ratis has closed. Ratis does that if the election timeout expires while the member is
+     * outside its own configuration, because it is joining or leaving. The next leader may need its vote, so the
+     * division must return with the same peer ID and log.
      */
     private void reopen() {
         String name = GroupIds.name(group.shard());
@@ -227,7 +246,7 @@ public final class FaultMonitor {
         channels.closeStreams();
     }
 
-    /** A transfer of blocks ends with a restart anyway. */
+    /** Restarts Raft for this replica, unless a block transfer is running, which ends with a restart anyway. */
     private void restart() throws IOException {
         if (!snapshotInstaller.isRunning()) {
             group.restart(proposer::abandon);

@@ -13,25 +13,28 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.protocol.RaftPeer;
 
 /**
- * Tells this member's throttle how far the background work of the other members is behind. Every member applies every
- * write, but only the member that proposes a write can delay it.
+ * Reports the other members' write backpressure to this member's throttle. Every member applies every write, but only
+ * the member that proposes a write can delay it.
  *
- * <p>The others are asked only while somebody writes here. A member that does not answer slows nobody.
+ * <p>The other members are polled only while this member receives writes. An unreachable member causes no backpressure.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class PeerPressure {
-    /** One member with a bad disk must not stop a cluster. This pressure still allows 4 MB a second. */
+    /**
+     * The cap on a peer's backpressure, so that one member with a bad disk cannot stop the cluster. It still allows 4
+     * MB a second.
+     */
     private static final double PRESSURE_MAX = 0.9;
 
-    private static final long ASK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-    private static final long VALID_MILLIS = 2_000;
+    private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long EXPIRY_MILLIS = 2_000;
 
     private final ReplicationGroup group;
     private final MemberChannels channels;
     private final Executor workers;
-    private final Map<String, Answer> answers = new ConcurrentHashMap<>();
-    private final AtomicLong askedAt = new AtomicLong(System.nanoTime());
+    private final Map<String, Answer> responses = new ConcurrentHashMap<>();
+    private final AtomicLong lastPollNanos = new AtomicLong(System.nanoTime());
 
     private record Answer(double pressure, long nanos) {}
 
@@ -41,24 +44,27 @@ public final class PeerPressure {
         this.workers = workers;
     }
 
-    /** The highest pressure among the recent answers. Returns at once. */
+    /**
+     * Returns the highest backpressure that a peer has recently reported, from 0 to 0.9. Does not block, and starts a
+     * background poll at most every 200 ms.
+     */
     public double highest() {
         long now = System.nanoTime();
-        long last = askedAt.get();
-        if (now - last >= ASK_NANOS && askedAt.compareAndSet(last, now)) {
-            answers.values().removeIf(answer -> TimeUnit.NANOSECONDS.toMillis(now - answer.nanos) > VALID_MILLIS);
+        long last = lastPollNanos.get();
+        if (now - last >= POLL_INTERVAL_NANOS && lastPollNanos.compareAndSet(last, now)) {
+            responses.values().removeIf(answer -> TimeUnit.NANOSECONDS.toMillis(now - answer.nanos) > EXPIRY_MILLIS);
             try {
-                workers.execute(() -> group.others().forEach(this::ask));
+                workers.execute(() -> group.others().forEach(this::poll));
             } catch (RejectedExecutionException closing) {
                 return 0;
             }
         }
-        return answers.values().stream().mapToDouble(Answer::pressure).max().orElse(0);
+        return responses.values().stream().mapToDouble(Answer::pressure).max().orElse(0);
     }
 
-    private void ask(RaftPeer peer) {
-        CompletableFuture<?> unused = MemberService.pressure(channels.to(peer), VALID_MILLIS)
-                .thenAccept(pressure -> answers.put(
+    private void poll(RaftPeer peer) {
+        CompletableFuture<?> unused = MemberService.pressure(channels.to(peer), EXPIRY_MILLIS)
+                .thenAccept(pressure -> responses.put(
                         peer.getAddress(), new Answer(Math.min(pressure, PRESSURE_MAX), System.nanoTime())));
     }
 }

@@ -16,37 +16,38 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices that this member does not follow its leader, whatever the cause is. It asks the leader where the log ends,
- * and measures how long this member needs to apply it that far. The question does not go through Ratis, so it also
- * works if Ratis is stuck.
+ * Detects that this member does not keep up with its leader, whatever the cause. It requests the leader's last log
+ * index, and measures how long this member takes to apply the log that far. The request bypasses Ratis, so it works
+ * even if Ratis is stuck.
  *
- * <p>Threading: {@link #check} in one thread; the other methods in any.
+ * <p>Threading: only one thread at a time may call {@link #check}. The other methods are thread-safe.
  */
 final class ReplicationProgress {
-    /** A member that needs longer to reach the leader is reported. */
+    /** How long this member may take to reach the leader's log index before it is reported as behind or stalled. */
     private static final long BEHIND_MILLIS = 5_000;
 
     /**
-     * A member that waits for its own index is busy, and a restart of Raft would not help. After this time it hangs.
+     * How long waiting for an LSM flush or compaction still counts as progress. Restarting Raft would not help such a
+     * member, but after this time it counts as stalled.
      */
     private static final long BUSY_MILLIS_MAX = 60_000;
 
-    private static final long ANSWER_MILLIS = 2_000;
+    private static final long RPC_TIMEOUT_MILLIS = 2_000;
 
     private final ReplicationGroup group;
     private final MemberChannels channels;
     private final Supplier<Engine> engine;
     private final Supplier<@Nullable AppliedPoint> applied;
 
-    private List<CompletableFuture<LogState>> asked = List.of();
+    private List<CompletableFuture<LogState>> pendingPolls = List.of();
 
-    /** The leader's state that this member has not reached yet; null if it is not behind. */
+    /** The leader's log state that this member has yet to reach; null if this member is not behind. */
     private @Nullable LogState target;
 
     private long behindSince;
     private long advancedAt;
     private long electedAt;
-    private long index = -1;
+    private long appliedIndex = -1;
     private long blocks;
     private boolean unready;
 
@@ -66,27 +67,32 @@ final class ReplicationProgress {
         this.applied = applied;
     }
 
-    /** Why this member is not up to date; empty if it is, or if nobody leads. */
+    /** Returns why this member is not up to date, or an empty string if it is up to date or there is no leader. */
     String problem() {
         return problem;
     }
 
-    /** How long this member has got no further while it was behind, or elected and not yet able to lead. */
+    /**
+     * Returns how many milliseconds this member has made no progress while it was behind, or while it was elected but
+     * not yet ready to lead.
+     */
     long stalledMillis() {
         return Math.max(stalledMillis, unreadyMillis);
     }
 
-    /** Whether this member has been behind for too long without getting any further. */
+    /** Returns whether this member has been behind without any progress for more than five seconds. */
     boolean isStalled() {
         return stalledMillis > BEHIND_MILLIS;
     }
 
-    /** Whether the cluster has committed entries that this member has not applied a second later. */
+    /**
+     * Returns whether this member has not yet applied the commit index that the leader reported about a second earlier.
+     */
     boolean lacksCommitted() {
         return lacksCommitted;
     }
 
-    /** Called once a second. Returns at once. */
+    /** Evaluates the last poll of the leader, and starts the next one without blocking. Called once a second. */
     void check() {
         long now = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
         noteAdvance(now);
@@ -94,9 +100,9 @@ final class ReplicationProgress {
         if (target != null && hasReached(target)) {
             target = null;
         }
-        if (asked.stream().allMatch(CompletableFuture::isDone)) {
+        if (pendingPolls.stream().allMatch(CompletableFuture::isDone)) {
             setTarget(leaderState(), now);
-            asked = ask();
+            pendingPolls = pollLeader();
         }
         long behind = target == null ? 0 : now - behindSince;
         long stalled = Math.min(behind, now - advancedAt);
@@ -114,14 +120,17 @@ final class ReplicationProgress {
         long indexNow = point == null ? -1 : point.index();
         long blocksNow = BlockTransfer.blocks(engine.get());
         long waited = engine.get().indexWaitMillis();
-        if (indexNow > index || blocksNow > blocks || (waited >= 0 && waited < BUSY_MILLIS_MAX)) {
+        if (indexNow > appliedIndex || blocksNow > blocks || (waited >= 0 && waited < BUSY_MILLIS_MAX)) {
             advancedAt = now;
         }
-        index = indexNow;
+        appliedIndex = indexNow;
         blocks = blocksNow;
     }
 
-    /** Until a new leader has applied its first entry, nobody has a leader to compare with. */
+    /**
+     * Measures how long this member has been elected without becoming ready. Until a new leader has applied its first
+     * entry, no member has a leader's state to compare with.
+     */
     private void noteElection(long now) {
         if (!unready) {
             electedAt = now;
@@ -131,23 +140,23 @@ final class ReplicationProgress {
     }
 
     private boolean hasReached(LogState leader) {
-        return index >= leader.last() && group.leader() != null;
+        return appliedIndex >= leader.last() && group.leader() != null;
     }
 
     private void setTarget(@Nullable LogState leader, long now) {
-        lacksCommitted = leader != null && leader.committed() > index;
+        lacksCommitted = leader != null && leader.committed() > appliedIndex;
         if (leader == null || hasReached(leader)) {
             target = null;
         } else if (target == null) {
             target = leader;
             behindSince = now;
         } else if (target.term() != leader.term()) {
-            target = leader; // The new leader may have dropped the end of the log.
+            target = leader; // A new leader may have truncated the old target.
         }
     }
 
     private @Nullable LogState leaderState() {
-        return asked.stream()
+        return pendingPolls.stream()
                 .filter(QuorumReplies::arrived)
                 .map(CompletableFuture::join)
                 .filter(state -> state.committed() != LogState.NO_LEADER)
@@ -155,15 +164,18 @@ final class ReplicationProgress {
                 .orElse(null);
     }
 
-    /** Asks the leader. A member that is behind asks all, because it may not have heard of a new leader. */
-    private List<CompletableFuture<LogState>> ask() {
+    /**
+     * Requests the leader's log state. A member that is behind or has no leader queries all voters, because it may have
+     * missed a leader change.
+     */
+    private List<CompletableFuture<LogState>> pollLeader() {
         RaftPeer leader = group.leader();
         if (group.leads()) {
             return List.of(CompletableFuture.completedFuture(LogState.of(group.division())));
         }
         return (leader == null || target != null ? group.others() : List.of(leader))
                 .stream()
-                        .map(peer -> MemberService.logEnd(channels.to(peer), ANSWER_MILLIS))
+                        .map(peer -> MemberService.logEnd(channels.to(peer), RPC_TIMEOUT_MILLIS))
                         .toList();
     }
 }

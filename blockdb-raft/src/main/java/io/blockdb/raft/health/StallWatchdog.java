@@ -7,10 +7,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repairs a member that makes no {@link ReplicationProgress} for a cause that nobody knows yet. First it opens new
- * connections. If that does not help, it restarts this member's part of the Raft group. Then it begins again.
+ * Repairs a member that makes no {@link ReplicationProgress} for an unknown reason. It first reopens the connections to
+ * the other members. If that does not help, it restarts the replica's Raft instance, and then keeps alternating between
+ * the two.
  *
- * <p>Threading: {@link #check} in one thread at a time; the other methods in any.
+ * <p>Threading: only one thread at a time may call {@link #check}. The other methods are thread-safe.
  */
 final class StallWatchdog {
     private static final Logger LOG = LoggerFactory.getLogger(StallWatchdog.class);
@@ -22,21 +23,23 @@ final class StallWatchdog {
     private final AtomicLong reconnects = new AtomicLong();
     private final AtomicLong restarts = new AtomicLong();
 
-    /** How often it has acted since the member last made progress. */
+    /** The number of repair attempts since the member last made progress. */
     private int attempts;
 
-    /** How long the member had been stalled at the last attempt. */
-    private long attemptedAt;
+    /** How many milliseconds the member had been stalled at the last repair attempt. */
+    private long stalledMillisAtLastAttempt;
 
-    /** Something that may get the member going. */
+    /** A repair that may make a stalled member progress again. */
     @FunctionalInterface
     interface RecoveryAction {
         void apply() throws IOException;
     }
 
     /**
-     * @param name what the log calls this member
-     * @param timeout how long each remedy waits; zero: the watchdog does nothing
+     * Creates the watchdog for one replica.
+     *
+     * @param name the replica's name in log messages
+     * @param timeout how long the member must be stalled before each repair attempt; zero disables the watchdog
      */
     StallWatchdog(String name, Duration timeout, RecoveryAction reconnect, RecoveryAction restart) {
         this.name = name;
@@ -53,16 +56,16 @@ final class StallWatchdog {
         return restarts.get();
     }
 
-    /** Applies the next remedy if it is due. */
+    /** Makes the next repair attempt, if the member has been stalled for another timeout since the last one. */
     void check(long stalledMillis) {
-        if (stalledMillis < attemptedAt) {
+        if (stalledMillis < stalledMillisAtLastAttempt) {
             attempts = 0;
-            attemptedAt = 0;
+            stalledMillisAtLastAttempt = 0;
         }
-        if (timeoutMillis == 0 || stalledMillis - attemptedAt < timeoutMillis) {
+        if (timeoutMillis == 0 || stalledMillis - stalledMillisAtLastAttempt < timeoutMillis) {
             return;
         }
-        attemptedAt = stalledMillis;
+        stalledMillisAtLastAttempt = stalledMillis;
         boolean first = attempts++ % 2 == 0;
         LOG.warn(
                 "{} has made no progress for {} seconds, and {}",

@@ -6,12 +6,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Overwrites and syncs one byte now and then. So a server notices a disk that hangs or fails also while nobody writes.
+ * Periodically overwrites and syncs a one-byte file, so that even an idle server detects a disk that hangs or fails.
  *
- * <p>Threading: {@link #sync} in one thread at a time; the other methods in any.
+ * <p>Threading: only one thread at a time may call {@link #sync}. The other methods are thread-safe.
  */
 public final class SyncProbe {
-    /** The time between two probes. */
+    /** The interval between two probes. */
     public static final long INTERVAL_MILLIS = 2_000;
 
     private final FileSystem files;
@@ -25,7 +25,7 @@ public final class SyncProbe {
         this.file = directory.resolve("PROBE");
     }
 
-    /** Takes as long as the disk does. */
+    /** Writes and syncs the probe file, and records any failure. Blocks for as long as the disk takes. */
     public void sync() {
         begun = ended + 1;
         try (WritableFile probe = files.exists(file) ? files.openForWriting(file) : files.create(file)) {
@@ -39,6 +39,7 @@ public final class SyncProbe {
         }
     }
 
+    /** Returns the number of probes that have started. It exceeds {@link #ended()} while a probe is in progress. */
     long begun() {
         return begun;
     }
@@ -47,7 +48,7 @@ public final class SyncProbe {
         return ended;
     }
 
-    /** Why the last probe has failed; empty if it has not. */
+    /** Returns why the last probe failed, or an empty string if it succeeded. */
     String failure() {
         return failure;
     }

@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the leader log once that a member does not answer, and once that it does again.
+ * Logs one message on the leader when a follower becomes unreachable, and one when it responds again.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 public final class UnreachableFollowerLogger {
     private static final Logger LOG = LoggerFactory.getLogger(UnreachableFollowerLogger.class);
@@ -20,10 +20,10 @@ public final class UnreachableFollowerLogger {
     private final Set<String> absent = new HashSet<>();
 
     /**
-     * Compares the members with what was logged before.
+     * Logs each follower whose reachability has changed since the last call.
      *
-     * @param followers the members that this one leads; empty if it does not lead
-     * @param isLost whether a follower does not answer
+     * @param followers this leader's followers; empty if this member is not the leader
+     * @param isLost tests whether a follower is unreachable
      */
     public void check(Collection<RaftPeer> followers, Predicate<RaftPeer> isLost) {
         Set<String> known = new HashSet<>();

@@ -6,10 +6,11 @@ import io.blockdb.raft.membership.RaftDirectory.Marker;
 import org.apache.ratis.protocol.RaftGroupId;
 
 /**
- * A step that {@link Lifecycle} asks for, and {@link LifecycleRunner} carries out. The process may crash after each.
+ * A side effect that {@link Lifecycle} requests and {@link LifecycleRunner} executes. The process may crash between any
+ * two actions.
  */
 sealed interface Action {
-    /** Whether its result is the next event. */
+    /** Returns whether this action can produce an {@link Event}, which drives the next transition. */
     default boolean hasResult() {
         return this instanceof Request || this instanceof Copy;
     }
@@ -18,13 +19,16 @@ sealed interface Action {
 
     record Unmark(Marker marker) implements Action {}
 
+    /** Fetches the missing ledger blocks from the cluster of {@code member}. */
     record Copy(MemberInfo member) implements Action {}
 
+    /** Persists the Raft log position that the copied ledger has reached. */
     record RecordPoint(RaftGroupId group, AppliedPoint point) implements Action {}
 
+    /** Starts the local Raft instance for a group, with an empty log and configuration. */
     record Enter(RaftGroupId group) implements Action {}
 
-    /** An action without parameters and without a result. */
+    /** An action that has no parameters and produces no event. */
     enum Command implements Action {
         REPLAY_FORMER_LOG,
         ASSIST_FOUNDER,
@@ -39,7 +43,10 @@ sealed interface Action {
         FORGET_KEYS
     }
 
-    /** An action whose result is the next event. It comes last, as {@link Copy} does. */
+    /**
+     * An action without parameters whose result is the next event. Like {@link Copy}, it must be the last action of a
+     * transition.
+     */
     enum Request implements Action {
         OBSERVE,
         ASK_INVITER,

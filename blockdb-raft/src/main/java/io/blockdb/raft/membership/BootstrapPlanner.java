@@ -15,19 +15,20 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides how a node that belongs to no group gets into one. Every node asks all others what they hold, again and
- * again:
- *
+ * Decides whether a server without a Raft group forms one, joins one or waits. Each such server repeatedly queries all
+ * its peers, and applies these rules:
  * <ul>
- *   <li>If one belongs to a group, the node joins that; of several generations the newest that has not lost.
- *   <li>If all have answered and none does, one node forms the group and the others join it: the one with the longest
- *       ledger, and of equal ones the one with the smallest name. After a recovery, the best {@link FormerLog} is
- *       applied before. That node goes on only if all others wait for it, and none has another history.
- *   <li>Otherwise it waits: a node that does not answer may hold the ledger.
+ *   <li>If a peer belongs to a group, the server joins that group. Among several generations, it picks the newest that
+ *       has not been superseded. A recovering server never joins the group that it is replacing, or an older one.
+ *   <li>If all peers have responded and none has a group, the server with the longest ledger becomes the
+ *       <i>founder</i>, and ties go to the smallest node ID. The founder forms the group, and the others join it. In a
+ *       recovery, the most up-to-date {@link FormerLog} is replayed first. The founder proceeds only if all peers are
+ *       waiting for it, and none has a forked history.
+ *   <li>Otherwise the server waits, because a peer that does not respond may hold the ledger.
  * </ul>
  */
 public final class BootstrapPlanner {
-    /** Follows each reason for waiting that outdated peer addresses can cause. */
+    /** The advice that is appended to each waiting reason that outdated peer addresses could cause. */
     public static final String IF_MOVED =
             ". If the members' addresses have changed, start this server with --join and a current address";
 
@@ -36,22 +37,25 @@ public final class BootstrapPlanner {
 
     private BootstrapPlanner() {}
 
-    /** What a node does next. */
+    /** The next bootstrap step of a server without a Raft group. */
     public sealed interface Step {
-        /** Joins the group of a member. */
+        /** Join the Raft group that {@code member} belongs to. */
         record Join(MemberInfo member) implements Step {
             public Join {
                 assert member.group() != null : member;
             }
         }
 
-        /** Waits until a node, which may be this one, has applied its former log. */
+        /** Wait until {@code node}, which may be this server, has replayed its Raft log from before the recovery. */
         record Replay(MemberInfo node) implements Step {}
 
-        /** Waits until a node, which may be this one, has formed a group alone. The others then join it. */
+        /**
+         * Wait until {@code node}, which may be this server, has formed a single-member group. The other servers then
+         * join it.
+         */
         record Form(MemberInfo node) implements Step {}
 
-        /** Waits, for the reason that is given. */
+        /** Wait for the given reason, and meanwhile report {@code intent} to the peers. */
         record Wait(String reason, MemberIntent intent) implements Step {
             Wait(String reason) {
                 this(reason, new MemberIntent.None());
@@ -60,22 +64,22 @@ public final class BootstrapPlanner {
     }
 
     /**
-     * Decides.
+     * Chooses this server's next bootstrap step from its peers' status.
      *
-     * @param own what this node holds
-     * @param answers what the others answered, null for each that did not
-     * @param addresses their addresses, in the same order
-     * @param joins whether this node only ever joins a running cluster
-     * @throws IOException if the nodes hold different ledgers
+     * @param own this server's status
+     * @param responses the peers' status, with null for each peer that did not respond
+     * @param addresses the peers' Raft addresses, in the same order
+     * @param joinOnly whether this server may only join a running cluster, and never form one
+     * @throws IOException if the servers hold different ledgers, or two have the same node ID
      */
-    static Step decide(MemberInfo own, List<@Nullable MemberInfo> answers, List<String> addresses, boolean joins)
+    static Step decide(MemberInfo own, List<@Nullable MemberInfo> responses, List<String> addresses, boolean joinOnly)
             throws IOException {
         List<MemberInfo> known = new ArrayList<>();
-        List<String> silent = new ArrayList<>();
-        for (int i = 0; i < answers.size(); i++) {
-            MemberInfo answer = answers.get(i);
+        List<String> unreachable = new ArrayList<>();
+        for (int i = 0; i < responses.size(); i++) {
+            MemberInfo answer = responses.get(i);
             if (answer == null) {
-                silent.add(addresses.get(i));
+                unreachable.add(addresses.get(i));
             } else {
                 known.add(answer);
             }
@@ -88,12 +92,13 @@ public final class BootstrapPlanner {
                 .orElse(null);
         if (member != null) {
             if (own.details().former() != null && holdDifferentLedgers(member, own)) {
-                // The advice below, or that of a refused join, would give up the ledger that is being recovered.
+                // The advice below, like that after a rejected join, would make the operator discard the ledger being
+                // recovered.
                 return new Step.Wait(member.nodeId() + " at " + member.httpAddress()
                         + " serves another database: its ledger is " + member.ledgerId() + ", and this server recovers "
                         + own.ledgerId() + ". Correct that address in --peers");
             }
-            if (!isLeftBehind(member, own)) {
+            if (!isInAbandonedCluster(member, own)) {
                 return new Step.Join(member);
             }
             return new Step.Wait(
@@ -103,10 +108,10 @@ public final class BootstrapPlanner {
                                     + member.nodeId() + " and run 'cluster recover' on its data directory"
                             : FormerCluster.refusal(member));
         }
-        if (!silent.isEmpty()) {
-            return new Step.Wait("waiting for " + String.join(", ", silent) + " to answer" + IF_MOVED);
+        if (!unreachable.isEmpty()) {
+            return new Step.Wait("waiting for " + String.join(", ", unreachable) + " to answer" + IF_MOVED);
         }
-        if (joins) {
+        if (joinOnly) {
             List<String> awaited = known.stream().map(MemberInfo::raftAddress).toList();
             return new Step.Wait(
                     ReleasedTexts.awaitsCluster(awaited) + ", so this server is waiting",
@@ -123,8 +128,11 @@ public final class BootstrapPlanner {
                 && !one.ledgerId().equals(other.ledgerId());
     }
 
-    /** Whether a member belongs to a cluster that was given up. */
-    private static boolean isLeftBehind(MemberInfo member, MemberInfo own) {
+    /**
+     * Returns whether {@code member} belongs to an abandoned cluster: a superseded one, the one that this server is
+     * recovering, or an older one.
+     */
+    private static boolean isInAbandonedCluster(MemberInfo member, MemberInfo own) {
         FormerLog.End former = own.details().former();
         return member.details().supersededBy() >= 0
                 || (former != null
@@ -132,7 +140,10 @@ public final class BootstrapPlanner {
                                 || Generation.of(member.group()) < Generation.of(former.groupId())));
     }
 
-    /** The next step of nodes that hold one ledger and belong to no group. There must be at least one. */
+    /**
+     * Chooses the server that must replay its former Raft log or, if no replay is pending, the founder. The list must
+     * not be empty, and its servers must hold the same ledger and have no Raft group.
+     */
     public static Step among(List<MemberInfo> nodes) {
         MemberInfo bestLog = nodes.stream()
                 .filter(node -> node.details().former() != null)
@@ -148,8 +159,9 @@ public final class BootstrapPlanner {
     }
 
     /**
-     * A peer without a group may have been wiped, and be on its way into a cluster that the founder does not know. So
-     * each must say that it waits for the founder, or that it joins one of these servers. Release 0.1 says nothing.
+     * Checks that every peer agrees to a new cluster. A peer without a group may have been wiped, and be joining a
+     * cluster that is unknown to the founder. Each peer must therefore report that it is waiting for the founder, or
+     * that it joins only these servers. Peers of release 0.1 report no intent, and are exempt.
      */
     static void requireAwaited(MemberInfo founder, List<MemberInfo> peers) throws IOException {
         List<String> founders = new ArrayList<>(List.of(founder.raftAddress()));
@@ -166,10 +178,10 @@ public final class BootstrapPlanner {
     }
 
     /**
-     * Servers that have all lost their volumes must not begin another ledger, and an empty one must not copy a foreign
-     * ledger.
+     * Enforces the setting {@code database.ledger_id}. It prevents servers that have all lost their volumes from
+     * creating a new ledger, and an empty server from copying the wrong one.
      *
-     * @param expected null if any ledger will do
+     * @param expected the configured ledger ID; null accepts any ledger
      * @param source the server that would form the cluster, or a member of the cluster to join
      */
     static void requireLedger(@Nullable LedgerId expected, MemberInfo source) throws IOException {
@@ -192,7 +204,8 @@ public final class BootstrapPlanner {
     }
 
     /**
-     * Each of two histories may have acknowledged writes that the other lacks, so only the operator may give one up.
+     * Checks that every server's ledger is a prefix of the founder's. Either side of a fork may have acknowledged
+     * writes that the other lacks, so only the operator may discard one.
      */
     public static void requireOneHistory(MemberInfo founder, LifecycleRunner.Replica ledger, List<MemberInfo> nodes)
             throws IOException {

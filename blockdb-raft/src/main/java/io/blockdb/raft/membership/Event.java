@@ -4,34 +4,41 @@ import io.blockdb.raft.log.AppliedPoint;
 import java.io.IOException;
 import org.apache.ratis.protocol.RaftGroupId;
 
-/** What a replica learns: the result of an {@link Action}, or a request from another thread. */
+/** An input to {@link Lifecycle}: the result of an {@link Action}, or a request from another thread. */
 sealed interface Event {
     /**
-     * What the markers and the group say now. Each round begins with it, so a failed round continues as a crashed one
-     * does.
+     * The current state of the marker files and the Raft group. Every round begins with this event, so a failed round
+     * is resumed in the same way as a crashed one.
      *
-     * @param voters how many members the replica's own list has
-     * @param listed whether it is one of them
+     * @param stored the phase that the marker files and the Raft log imply, or the current state if the replica is
+     *     serving
+     * @param voters the number of voters in the replica's own Raft configuration
+     * @param listed whether the replica is one of those voters
+     * @param nanos the monotonic time of the observation
      */
     record Observed(MemberState stored, int voters, boolean listed, boolean hasLeader, long nanos) implements Event {}
 
-    /** @param maySearch whether the server has peers, or may form a cluster without any */
+    /**
+     * No member of a running cluster has invited this replica.
+     *
+     * @param maySearch whether the server has peers to query, or may form a cluster without any
+     */
     record NotInvited(boolean maySearch) implements Event {}
 
     record Planned(BootstrapPlanner.Step step) implements Event {}
 
-    /** The ledger is ready, and this server is the one that forms its group. */
+    /** This server is the founder, and its ledger is ready for forming the Raft group. */
     record Founded() implements Event {}
 
-    /** The ledger has all blocks up to a point in the log of a group. */
+    /** The local ledger has been copied up to {@code point} in the Raft log of {@code group}. */
     record Copied(RaftGroupId group, AppliedPoint point) implements Event {}
 
-    /** The group has committed a list with this replica. */
+    /** The Raft group has committed a configuration that includes this replica. */
     record Added() implements Event {}
 
     record CaughtUp(long nanos) implements Event {}
 
-    /** The group has committed a list without this replica. */
+    /** The Raft group has committed a configuration that excludes this replica. */
     record Excluded() implements Event {}
 
     record Failed(IOException cause) implements Event {}

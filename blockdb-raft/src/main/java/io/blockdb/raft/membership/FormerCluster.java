@@ -31,21 +31,24 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks whether the cluster of a data directory still works, before its server replaces it or gives up its votes. */
+/**
+ * Checks whether the cluster that a data directory belonged to is still running. A server does this before it replaces
+ * that cluster, or discards its own Raft log and votes.
+ */
 public final class FormerCluster {
     private static final Logger LOG = LoggerFactory.getLogger(FormerCluster.class);
-    private static final long ANSWER_MILLIS = 3_000;
+    private static final long RPC_TIMEOUT_MILLIS = 3_000;
     private static final long RETRY_MILLIS = 200;
 
-    /** The others may be electing a leader just now. */
-    private static final long LEADERS_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** How long {@link #findLeaderless} waits for leaders, because an election may be in progress. */
+    private static final long LEADER_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private FormerCluster() {}
 
     /**
-     * Lets a restored directory go on as that of a single server, which then forgets the members.
+     * Converts a restored data directory to that of a standalone server, by deleting its list of members.
      *
-     * @throws IOException if its cluster still works
+     * @throws IOException if the directory's former cluster is still running
      */
     public static void leave(FileSystem disk, Path directory, @Nullable MemberCredentials credentials)
             throws IOException {
@@ -56,18 +59,20 @@ public final class FormerCluster {
         DurableFile.delete(disk, directory.resolve(MemberList.FILE_NAME));
     }
 
-    /** The Raft addresses that a directory names. */
+    /**
+     * Returns the Raft addresses in a directory's {@link MemberList} file, or an empty list if there is no such file.
+     */
     public static List<String> addresses(FileSystem disk, Path directory) throws IOException {
         MemberList members = MemberList.read(disk, directory);
         return members == null ? List.of() : members.addresses();
     }
 
     /**
-     * Returns unless the cluster of a directory works.
+     * Checks that the cluster named in a directory's {@link MemberList} file is no longer running.
      *
-     * @param except the servers that form the new cluster
-     * @throws MemberRefusedException if it has a leader
-     * @throws IOException if it may have one soon
+     * @param except the Raft addresses of the servers that are forming the new cluster, which are not queried
+     * @throws MemberRefusedException if the former cluster has a leader
+     * @throws IOException if the former cluster may have a leader soon
      */
     static void requireStopped(MemberCalls calls, FileSystem disk, Path directory, List<String> except)
             throws IOException {
@@ -88,7 +93,10 @@ public final class FormerCluster {
         }
     }
 
-    /** Why a server does not replace the cluster of a member, and what to do instead. */
+    /**
+     * Returns the message that explains why this server does not replace the running cluster of {@code member}, and
+     * what to do instead.
+     */
     static String refusal(MemberInfo member) {
         return "the cluster of this ledger still works, with " + member.nodeId() + " at " + member.httpAddress()
                 + ", so this server does not begin a second history. To join it, stop this server, run"
@@ -97,7 +105,10 @@ public final class FormerCluster {
                 + " 'restore --detached'";
     }
 
-    /** The servers that take part in any cluster of a ledger: those of a list, and the members that they know. */
+    /**
+     * Returns the status of all reachable servers that are in any Raft group of the list's ledger. Queries the listed
+     * addresses and, transitively, the voters that those servers report, skipping {@code except}.
+     */
     public static List<MemberInfo> ask(MemberCalls calls, MemberList members, List<String> except) {
         return ask(calls, members.addresses(), except, members.ledgerId()::equals);
     }
@@ -105,16 +116,16 @@ public final class FormerCluster {
     private static List<MemberInfo> ask(
             MemberCalls calls, List<String> first, List<String> except, Predicate<String> ledger) {
         List<MemberInfo> running = new ArrayList<>();
-        Set<String> asked = new HashSet<>(except);
-        Deque<String> left = new ArrayDeque<>(first);
-        for (String address; (address = left.poll()) != null; ) {
+        Set<String> visited = new HashSet<>(except);
+        Deque<String> remaining = new ArrayDeque<>(first);
+        for (String address; (address = remaining.poll()) != null; ) {
             try {
-                MemberInfo server = asked.add(address) ? calls.info(address, ANSWER_MILLIS) : null;
+                MemberInfo server = visited.add(address) ? calls.info(address, RPC_TIMEOUT_MILLIS) : null;
                 if (server != null
                         && ledger.test(server.ledgerId())
                         && !server.role().isEmpty()) {
                     running.add(server);
-                    server.details().voters().forEach(voter -> left.add(voter.raftAddress()));
+                    server.details().voters().forEach(voter -> remaining.add(voter.raftAddress()));
                 }
             } catch (IOException e) {
                 LOG.debug("{} does not answer", address, e);
@@ -124,36 +135,40 @@ public final class FormerCluster {
     }
 
     /**
-     * A member may give up its votes and logs only if each of its groups works without it. Names one that does not, or
-     * returns null.
+     * Returns the name of a Raft group in {@code logs} that has no confirmed leader without this member, or null if all
+     * have one. A member may discard its votes and logs only in the latter case. Retries for up to 10 seconds.
      *
-     * @param counts whether the group of a log may rely on the leader of the second group
+     * @param acceptsLeader given a log's group ID and the group ID of a confirmed leader, tests whether that leader is
+     *     acceptable
      */
     static @Nullable String findLeaderless(
-            MemberCalls calls, MemberConfig config, List<Path> logs, BiPredicate<UUID, UUID> counts)
+            MemberCalls calls, MemberConfig config, List<Path> logs, BiPredicate<UUID, UUID> acceptsLeader)
             throws IOException {
-        List<RaftGroupId> left =
+        List<RaftGroupId> remaining =
                 new ArrayList<>(logs.stream().map(LogFiles::groupOf).toList());
         long begin = config.clock().nanos();
-        while (!left.isEmpty()) {
+        while (!remaining.isEmpty()) {
             for (MemberInfo server : ask(calls, config.peers(), List.of(config.raftAddress()), ledger -> true)) {
-                left.removeIf(group -> knowsLeader(calls, server.raftAddress(), group, counts));
+                remaining.removeIf(group -> knowsLeader(calls, server.raftAddress(), group, acceptsLeader));
             }
-            if (left.isEmpty() || config.peers().isEmpty() || config.clock().nanos() - begin > LEADERS_NANOS) {
+            if (remaining.isEmpty()
+                    || config.peers().isEmpty()
+                    || config.clock().nanos() - begin > LEADER_WAIT_NANOS) {
                 break;
             }
             calls.pause(RETRY_MILLIS);
         }
-        return left.isEmpty() ? null : GroupIds.name(GroupIds.shardOf(left.get(0)));
+        return remaining.isEmpty() ? null : GroupIds.name(GroupIds.shardOf(remaining.get(0)));
     }
 
     private static boolean knowsLeader(
-            MemberCalls calls, String address, RaftGroupId group, BiPredicate<UUID, UUID> counts) {
+            MemberCalls calls, String address, RaftGroupId group, BiPredicate<UUID, UUID> acceptsLeader) {
         MemberCalls ofShard = calls.ofShard(GroupIds.shardOf(group));
         try {
             String leader = ofShard.info(address, MemberCalls.ANSWER_MILLIS).leader();
             return !leader.isEmpty()
-                    && counts.test(group.getUuid(), ofShard.confirm(leader).group());
+                    && acceptsLeader.test(
+                            group.getUuid(), ofShard.confirm(leader).group());
         } catch (IOException e) {
             LOG.debug("{} knows no leader of {}", address, group, e);
             return false;

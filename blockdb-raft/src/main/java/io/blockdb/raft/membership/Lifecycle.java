@@ -24,27 +24,29 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Every transition in the life of a replica, as a pure function.
+ * The state machine of a replica's membership, as a pure function: {@link #step} maps a state and an event to the next
+ * state and the actions to execute. The package documentation describes the protocol.
  *
- * @param founders how many servers a new group is meant to have
+ * @param founders how many servers a new Raft group is meant to have
  */
 record Lifecycle(String nodeId, int shard, int founders) {
     private static final String BEHIND = "catching up with the cluster";
     private static final String NO_LEADER = "waiting for a leader";
     private static final String WAS_REMOVED = "this server was removed from the cluster";
 
-    /** After so long without a leader, a member asks whether it was removed. */
+    /** How long a serving member goes without a leader before it checks whether it was removed. */
     private static final long LEADERLESS_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
-     * The result of a step.
+     * The result of one {@link Lifecycle#step}.
      *
-     * @param before what must succeed before the state holds. No other event comes between these actions
-     * @param then what the replica does in that state. These actions may wait for other servers
+     * @param before the actions that must succeed before the new state takes effect. No other event is processed
+     *     between them
+     * @param then the actions to execute in the new state. They may block on other servers
      */
     record Transition(List<Action> before, MemberState state, List<Action> then) {
         Transition {
-            // The runner would drop the result of any other action.
+            // The runner uses only the result of the last action in "then", so no other action may have one.
             assert before.stream().noneMatch(Action::hasResult) : before;
             assert then.isEmpty() || then.subList(0, then.size() - 1).stream().noneMatch(Action::hasResult) : then;
         }
@@ -77,8 +79,8 @@ record Lifecycle(String nodeId, int shard, int founders) {
                     .after(Command.LEAVE_GROUP, Command.DELETE_LOG, new Unmark(Marker.REPLACING), Command.FORGET_KEYS);
         } else if (event instanceof Event.Excluded) {
             return to(new Leaving(WAS_REMOVED)).after(new Mark(Marker.REMOVED)).then(Request.OBSERVE);
-        } else if (event instanceof Event.Observed seen) {
-            return observed(state, seen);
+        } else if (event instanceof Event.Observed observation) {
+            return observed(state, observation);
         } else if (event instanceof Event.NotInvited uninvited) {
             return search(state, uninvited.maySearch());
         } else if (event instanceof Event.Planned planned) {
@@ -98,7 +100,8 @@ record Lifecycle(String nodeId, int shard, int founders) {
     }
 
     /**
-     * The result of an action arrives only in a phase that starts this action. The other events can come at any time.
+     * Returns whether an event is possible in a state. An action's result arrives only in a phase that starts the
+     * action, and other events can arrive at any time.
      */
     private static boolean canHappen(Event event, MemberState state) {
         if (event instanceof Event.NotInvited || event instanceof Event.Planned) {
@@ -109,8 +112,8 @@ record Lifecycle(String nodeId, int shard, int founders) {
             return state instanceof Joining;
         } else if (event instanceof Event.CaughtUp) {
             return state instanceof CatchingUp;
-        } else if (event instanceof Event.Observed seen) {
-            return (seen.stored() instanceof Serving) == (state instanceof Serving); // No marker says that it serves.
+        } else if (event instanceof Event.Observed observation) {
+            return (observation.stored() instanceof Serving) == (state instanceof Serving); // Serving has no marker.
         }
         return true;
     }
@@ -119,37 +122,43 @@ record Lifecycle(String nodeId, int shard, int founders) {
         return state instanceof Searching || state instanceof Recovering || state instanceof Removed;
     }
 
-    private Transition observed(MemberState state, Event.Observed seen) {
-        // The markers name only the phase. While that is the same, the replica keeps its reason and its intent.
-        MemberState current = seen.stored().getClass() == state.getClass() ? state : seen.stored();
+    private Transition observed(MemberState state, Event.Observed observation) {
+        // The marker files determine only the phase. If that is unchanged, keep the current waiting reason and intent.
+        MemberState current = observation.stored().getClass() == state.getClass() ? state : observation.stored();
         if (state instanceof Serving serving) {
-            return watchLeader(serving, seen);
-        } else if (seen.stored() instanceof Forming) {
-            return awaitMajority(seen);
-        } else if (seen.stored() instanceof Joining) {
+            return watchLeader(serving, observation);
+        } else if (observation.stored() instanceof Forming) {
+            return awaitMajority(observation);
+        } else if (observation.stored() instanceof Joining) {
             return to(current).then(Command.LEAD_IF_ALONE, Command.FIND_LEADER, Request.ASK_TO_BE_ADDED);
-        } else if (seen.stored() instanceof CatchingUp) {
-            return catchUp(seen.hasLeader() ? BEHIND : NO_LEADER, advice(seen));
+        } else if (observation.stored() instanceof CatchingUp) {
+            return catchUp(observation.hasLeader() ? BEHIND : NO_LEADER, advice(observation));
         }
         assert seeksGroup(current) : current;
         return to(current).then(Request.ASK_INVITER);
     }
 
     /**
-     * A server cannot tell members that are down from members that have removed it and then left. In that case no
-     * member knows it any more, so only the operator can name one.
+     * Returns the advice to restart with {@code --join} if shard 0 has no leader or does not list this server, and
+     * otherwise an empty string. A server cannot distinguish peers that are down from peers that removed it and then
+     * left. In the second case no member has its address any more, so the operator must supply a current one.
      */
-    private String advice(Event.Observed seen) {
-        boolean follows = seen.listed() && (seen.hasLeader() || seen.voters() == 1);
+    private String advice(Event.Observed observation) {
+        boolean follows = observation.listed() && (observation.hasLeader() || observation.voters() == 1);
         return follows || shard > 0 ? "" : BootstrapPlanner.IF_MOVED;
     }
 
-    /** Stays in a phase, for another reason. */
+    /** Returns a transition that keeps the current phase, and replaces the reason for waiting. */
     private static Transition waitFor(MemberState state, String reason) {
         return waitFor(state, reason, new MemberIntent.None());
     }
 
-    /** @param intent counts only in a phase that asks the peers. Any other phase has its own */
+    /**
+     * Returns a transition that keeps the current phase, and replaces the reason for waiting. A replica that is
+     * catching up also checks whether it was removed.
+     *
+     * @param intent what to report to the peers while searching or recovering. Other phases have a fixed intent
+     */
     private static Transition waitFor(MemberState state, String reason, MemberIntent intent) {
         if (state instanceof Searching) {
             return to(new Searching(reason, intent));
@@ -205,21 +214,24 @@ record Lifecycle(String nodeId, int shard, int founders) {
         return waitFor(state, wait.reason(), wait.intent());
     }
 
-    private Transition awaitMajority(Event.Observed seen) {
-        if (seen.voters() == 0) {
-            // Ratis stores the first list of members only after the first election.
+    private Transition awaitMajority(Event.Observed observation) {
+        if (observation.voters() == 0) {
+            // Ratis persists the first configuration only after the first election.
             return to(new Forming("this server was interrupted while it formed the cluster. Stop all servers, run"
                     + " 'cluster recover' on each data directory (with --alone if there is only one), and start them"));
         } else if (founders == 1) {
-            return catchUp(BEHIND, ""); // The marker stays until that list is stored.
-        } else if (2 * seen.voters() > founders) {
+            return catchUp(BEHIND, ""); // FORMING stays until the first configuration is persisted.
+        } else if (2 * observation.voters() > founders) {
             return to(new CatchingUp(BEHIND, ""))
                     .after(new Unmark(Marker.FORMING))
                     .then(Request.OBSERVE);
         }
-        String count = seen.voters() + " of " + founders + " servers have joined";
-        return to(new Forming("waiting until a majority has joined the cluster: " + count + advice(seen)))
-                .then(seen.voters() == 1 && seen.listed() ? Command.LEAD_IF_ALONE : Request.ASK_IF_REMOVED);
+        String count = observation.voters() + " of " + founders + " servers have joined";
+        return to(new Forming("waiting until a majority has joined the cluster: " + count + advice(observation)))
+                .then(
+                        observation.voters() == 1 && observation.listed()
+                                ? Command.LEAD_IF_ALONE
+                                : Request.ASK_IF_REMOVED);
     }
 
     private static Transition enter(Event.Copied copied) {
@@ -230,7 +242,7 @@ record Lifecycle(String nodeId, int shard, int founders) {
                         new Unmark(Marker.FORMING),
                         new Unmark(Marker.FETCHING),
                         new Mark(Marker.ENTERING),
-                        // The leader may list this server from now on, and would refuse to invite it again.
+                        // The leader may add this server from now on, and would then not invite it again.
                         new Unmark(Marker.REMOVED),
                         new Action.Enter(copied.group()))
                 .then(Request.ASK_TO_BE_ADDED);
@@ -243,15 +255,17 @@ record Lifecycle(String nodeId, int shard, int founders) {
     }
 
     /**
-     * A member that was cut off when it was removed finds out here. One that has started during its removal has no
-     * election timer, so it never misses the leader.
+     * Makes a serving member check whether it was removed, after five seconds without a leader or outside the
+     * configuration. The first case covers a member that was partitioned during its removal. The second covers one that
+     * started during its removal: it has no election timer, so it never loses its leader.
      */
-    private Transition watchLeader(Serving state, Event.Observed seen) {
-        if (seen.hasLeader() && seen.listed()) {
-            return to(new Serving(seen.nanos(), ""));
+    private Transition watchLeader(Serving state, Event.Observed observation) {
+        if (observation.hasLeader() && observation.listed()) {
+            return to(new Serving(observation.nanos(), ""));
         }
-        return seen.nanos() - state.leaderSeen() > LEADERLESS_NANOS
-                ? to(new Serving(seen.nanos(), NO_LEADER + advice(seen))).then(Request.ASK_IF_REMOVED)
+        return observation.nanos() - state.leaderSeen() > LEADERLESS_NANOS
+                ? to(new Serving(observation.nanos(), NO_LEADER + advice(observation)))
+                        .then(Request.ASK_IF_REMOVED)
                 : to(state);
     }
 }

@@ -30,9 +30,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Keeps the state of a replica, and carries out the actions of its {@link Lifecycle}.
+ * Holds a replica's {@link MemberState}, feeds events to its {@link Lifecycle}, and executes the resulting actions.
  *
- * <p>Threading: {@link #round} in one thread at a time; the other methods in any.
+ * <p>Threading: only one thread at a time may call {@link #round}. The other methods are thread-safe.
  */
 public final class LifecycleRunner {
     private static final Logger LOG = LoggerFactory.getLogger(LifecycleRunner.class);
@@ -49,53 +49,69 @@ public final class LifecycleRunner {
     private volatile MemberState state = new MemberState.Searching("starting", new MemberIntent.None());
 
     /**
-     * Raft address of a member that has asked this server to join.
-     * An invitation is no {@link Event}, because the caller must not wait for the present step.
+     * The Raft address of a member that has invited this server to join; null if there is no invitation. This is a
+     * field and not an {@link Event}, because the inviter must not wait for the current transition.
      */
-    private volatile @Nullable String invitation;
+    private volatile @Nullable String inviterAddress;
 
     /**
-     * Raft address of the leader that this replica has last heard of; empty before that. Only {@link #round} uses it.
+     * The Raft address of the last leader that this replica has heard of; empty if there is none. Confined to
+     * {@link #round}.
      */
-    private String leader = "";
+    private String leaderAddress = "";
 
     /**
-     * How {@link #round} logs a reason to wait. Until this member has served, the program that starts it shows the
-     * reasons.
+     * The level at which {@link #round} logs reasons for waiting. It is DEBUG until this member has served, because the
+     * application shows those reasons during startup.
      */
     private Level waitLogLevel = Level.DEBUG;
 
-    /** The actions on the ledger, and on the other parts of the server. */
+    /**
+     * The operations that the lifecycle needs from the ledger and the rest of the server. The simulation replaces them
+     * with a model.
+     */
     public interface Replica {
-        /** Keeps asking the members of a former generation, also after a restart. */
+        /**
+         * Persists the Raft addresses of a former generation's members, so that this server keeps polling them, even
+         * after a restart.
+         */
         void watch(Collection<String> addresses) throws IOException;
 
         void replayFormerLog() throws IOException;
 
-        /** This server forms the cluster next. */
+        /** Prepares the ledger on the founding server, just before it forms the cluster. */
         void initializeLedger() throws IOException;
 
-        /** Another server is about to form it. */
+        /** Does this server's share of the preparation while another server is about to form the cluster. */
         void assist() throws IOException;
 
         long nextGeneration();
 
         /**
-         * Whether the ledger has the newest block of a server, which has at least one block and no more than this one.
+         * Returns whether the local ledger contains the newest block of {@code server}. That server must have at least
+         * one block, and no more blocks than the local ledger.
          */
         boolean hasHeadOf(MemberInfo server) throws IOException;
 
-        /** @throws MemberRefusedException unless the ledger is the beginning of a member's */
+        /**
+         * Checks that the local ledger is empty, or agrees with the ledger of {@code member} on all blocks that both
+         * have.
+         *
+         * @throws MemberRefusedException if the ledger IDs differ, or the histories have forked
+         */
         void requireBeginningOf(MemberInfo member) throws IOException;
 
-        /** Fetches all blocks of a member's leader, if need be from others. Returns the point that they reach. */
+        /**
+         * Fetches the missing blocks from the leader of {@code member}'s group, falling back to the addresses in
+         * {@code others}. Returns the Raft log position that the ledger has then reached.
+         */
         AppliedPoint copy(MemberInfo member, Set<String> others) throws IOException;
 
         void recordPoint(RaftGroupId group, AppliedPoint point) throws IOException;
 
         /**
-         * Returns once it has applied all that was committed, a majority has the same ledger, and no cluster replaces
-         * it.
+         * Blocks until this replica has applied everything that was committed. Then checks that a majority has the same
+         * ledger, and that no other generation has replaced the cluster.
          */
         void catchUp() throws IOException;
 
@@ -104,7 +120,11 @@ public final class LifecycleRunner {
         void forgetKeys();
     }
 
-    /** @param replicas how many servers hold each shard but shard 0 */
+    /**
+     * Creates the runner for the replica in {@code group}.
+     *
+     * @param replicas the replication factor of the shards other than shard 0
+     */
     public LifecycleRunner(
             RaftDirectory files, Replica replica, ReplicationGroup group, PeerDirectory peers, int replicas) {
         this.config = files.config;
@@ -126,10 +146,13 @@ public final class LifecycleRunner {
         return state instanceof MemberState.Serving;
     }
 
-    /** Raft addresses of all other servers that this one knows. */
+    /**
+     * Returns the Raft addresses of all other known servers: the configured peers, the inviter, the group's voters and
+     * those in the replacement marker.
+     */
     public Set<String> others() {
         Set<String> others = new LinkedHashSet<>(config.peers());
-        String inviting = invitation;
+        String inviting = inviterAddress;
         if (inviting != null) {
             others.add(inviting);
         }
@@ -141,7 +164,10 @@ public final class LifecycleRunner {
 
     // ---- Events
 
-    /** Goes on until the replica has to wait. The server repeats it, with short pauses. */
+    /**
+     * Observes the persistent state, and executes transitions until the replica has to wait. The server calls this
+     * repeatedly, with short pauses.
+     */
     public void round() {
         MemberState before = state;
         Transition last = new Transition(List.of(), before, List.of(Action.Request.OBSERVE));
@@ -152,10 +178,10 @@ public final class LifecycleRunner {
                 for (Action action : last.then()) {
                     result = state.equals(from) ? perform(action) : null;
                 }
-                last = result == null ? null : applyIn(from, result);
+                last = result == null ? null : applyIfStillIn(from, result);
             } catch (IOException e) {
                 LOG.trace("{} fails in {}", config.nodeId(), from, e);
-                last = failed ? null : failIn(from, e);
+                last = failed ? null : failIfStillIn(from, e);
                 failed = true;
             }
         }
@@ -164,8 +190,11 @@ public final class LifecycleRunner {
         }
     }
 
-    /** The result of an action is void if another thread has changed the state meanwhile. */
-    private synchronized @Nullable Transition applyIn(MemberState from, Event event) throws IOException {
+    /**
+     * Applies an event, executes the transition's {@code before} actions, and returns the transition. Returns null and
+     * drops the event if another thread has changed the state since {@code from}.
+     */
+    private synchronized @Nullable Transition applyIfStillIn(MemberState from, Event event) throws IOException {
         if (!state.equals(from)) {
             return null;
         }
@@ -177,7 +206,7 @@ public final class LifecycleRunner {
         return next;
     }
 
-    private synchronized @Nullable Transition failIn(MemberState from, IOException cause) {
+    private synchronized @Nullable Transition failIfStillIn(MemberState from, IOException cause) {
         if (!state.equals(from)) {
             return null;
         }
@@ -186,36 +215,43 @@ public final class LifecycleRunner {
         return next;
     }
 
-    /** Ends for good, for a reason. */
+    /** Moves to the terminal state {@link MemberState.Stopped}, with a reason for status reports. */
     public synchronized void stop(String reason) {
         state = lifecycle.step(state, new Event.Stopped(reason)).state();
     }
 
-    /** Forms the group of a shard alone, unless this replica has one. The others join it. */
+    /**
+     * Forms a single-member Raft group for this shard, unless the replica already has a group. The other replicas join
+     * it later.
+     */
     public synchronized void form() throws IOException {
         if (group.id() == null) {
-            applyIn(state, new Event.Founded());
+            applyIfStillIn(state, new Event.Founded());
         }
-    }
-
-    /** Tells this server to join the cluster of a member. */
-    public void invite(String raftAddress) throws IOException {
-        if (shard == 0) {
-            files.unmark(0, Marker.REPLACING); // Only an operator invites to shard 0, which overrules a removal.
-        }
-        invitation = raftAddress;
     }
 
     /**
-     * Leaves the group, which has removed this member. The ledger stays. An earlier invitation must not bring it back.
+     * Invites this replica to join the group of the member at {@code raftAddress}. The next round acts on the
+     * invitation.
+     */
+    public void invite(String raftAddress) throws IOException {
+        if (shard == 0) {
+            files.unmark(0, Marker.REPLACING); // An operator's invitation overrules a removal.
+        }
+        inviterAddress = raftAddress;
+    }
+
+    /**
+     * Leaves the Raft group after the group has removed this member. Deletes the Raft log, keeps the ledger, and
+     * cancels any earlier invitation so that the replica does not rejoin.
      */
     public void leave() throws IOException {
-        invitation = null;
+        inviterAddress = null;
         synchronized (this) {
             if (group.id() != null) {
-                applyIn(state, new Event.Excluded());
+                applyIfStillIn(state, new Event.Excluded());
                 if (state instanceof MemberState.Leaving) {
-                    applyIn(state, new Event.Excluded());
+                    applyIfStillIn(state, new Event.Excluded());
                 }
             }
         }
@@ -252,13 +288,13 @@ public final class LifecycleRunner {
                 group.form(files.self(), replica.nextGeneration());
             }
             case LEAD_IF_ALONE -> {
-                // The only member has nobody to hear from, so it need not wait for the election timeout.
+                // The sole voter starts an election immediately, instead of waiting for the election timeout.
                 if (List.copyOf(group.peers()).equals(List.of(files.self()))) {
                     group.campaign(files.self().getId());
                 }
             }
-            case FIND_LEADER -> leaders().forEach(named -> leader = named);
-            case FORGET_INVITATION -> invitation = null;
+            case FIND_LEADER -> leaders().forEach(named -> leaderAddress = named);
+            case FORGET_INVITATION -> inviterAddress = null;
             case BEGIN_SERVING -> {
                 LOG.info("{} is a member of {}", config.nodeId(), GroupIds.name(shard));
                 waitLogLevel = shard == 0 ? Level.INFO : Level.DEBUG;
@@ -301,7 +337,7 @@ public final class LifecycleRunner {
     }
 
     private Event askInviter() throws IOException {
-        String inviting = invitation;
+        String inviting = inviterAddress;
         MemberInfo inviter = inviting == null ? null : peers.infoAt(inviting);
         return inviter != null && inviter.group() != null
                 ? new Event.Planned(new Step.Join(inviter))
@@ -309,10 +345,10 @@ public final class LifecycleRunner {
     }
 
     private Event askPeers() throws IOException {
-        List<@Nullable MemberInfo> answers = new ArrayList<>();
-        config.peers().forEach(peer -> answers.add(peers.infoAt(peer)));
+        List<@Nullable MemberInfo> responses = new ArrayList<>();
+        config.peers().forEach(peer -> responses.add(peers.infoAt(peer)));
         MemberInfo own = peers.self();
-        Step step = BootstrapPlanner.decide(own, answers, config.peers(), files.onlyJoins());
+        Step step = BootstrapPlanner.decide(own, responses, config.peers(), files.onlyJoins());
         if (step instanceof Step.Form form) {
             BootstrapPlanner.requireLedger(config.ledgerId(), form.node());
         }
@@ -323,7 +359,7 @@ public final class LifecycleRunner {
             try {
                 FormerCluster.requireStopped(calls, files.disk, config.directory(), founders);
             } catch (MemberRefusedException e) {
-                // A refusal lasts. Otherwise this server would replace the cluster at its next outage.
+                // Stop permanently. Retrying would replace the running cluster at its next outage.
                 LOG.error("{}", e.getMessage());
                 return new Event.Stopped(String.valueOf(e.getMessage()));
             }
@@ -334,7 +370,8 @@ public final class LifecycleRunner {
                     .toList());
         }
         if (step instanceof Step.Form form && form.node().equals(own)) {
-            List<MemberInfo> others = answers.stream().filter(Objects::nonNull).toList();
+            List<MemberInfo> others =
+                    responses.stream().filter(Objects::nonNull).toList();
             BootstrapPlanner.requireOneHistory(own, replica, others);
             BootstrapPlanner.requireAwaited(own, others);
         }
@@ -346,12 +383,12 @@ public final class LifecycleRunner {
             BootstrapPlanner.requireLedger(config.ledgerId(), member);
         }
         replica.requireBeginningOf(member);
-        leader = member.leader();
-        if (leader.isEmpty()) {
+        leaderAddress = member.leader();
+        if (leaderAddress.isEmpty()) {
             throw new IOException("waiting for the cluster of " + member.nodeId() + " to have a leader");
         }
         MemberInfo ofLeader = askLeader();
-        Event refusal = refusalOfNamesake(ofLeader);
+        Event refusal = stopIfNodeIdInUse(ofLeader);
         if (refusal != null) {
             return refusal;
         }
@@ -361,20 +398,21 @@ public final class LifecycleRunner {
     }
 
     private MemberInfo askLeader() throws IOException {
-        MemberInfo info = peers.infoAt(leader);
+        MemberInfo info = peers.infoAt(leaderAddress);
         if (info == null || !info.leads()) {
-            // The list of any other server might have a member that was removed long ago.
+            // Only the leader's configuration is reliable: another server's may list a member that was removed long
+            // ago.
             String found = info == null ? " does not answer" : " no longer leads";
-            throw new IOException("the leader at " + leader + found + BootstrapPlanner.IF_MOVED);
+            throw new IOException("the leader at " + leaderAddress + found + BootstrapPlanner.IF_MOVED);
         }
         return info;
     }
 
     /**
-     * Null unless a running member has this server's name. The refusal lasts, or it would replace that member at its
-     * next restart.
+     * Returns a stop event if a running member at another address has this server's node ID, and otherwise null. The
+     * stop is permanent, because this server would otherwise replace that member during its next restart.
      */
-    private @Nullable Event refusalOfNamesake(MemberInfo ofLeader) {
+    private @Nullable Event stopIfNodeIdInUse(MemberInfo ofLeader) {
         for (Voter member : shard == 0 ? ofLeader.details().voters() : List.<Voter>of()) {
             MemberInfo running = member.nodeId().equals(config.nodeId())
                     ? peers.fetchInfo(ReplicationGroup.peer(member.peerId(), member.raftAddress()))
@@ -390,7 +428,10 @@ public final class LifecycleRunner {
         return null;
     }
 
-    /** Whether the leader lists this server's name under an id that does not answer, or has done so before. */
+    /**
+     * Returns whether this server joins as a replacement, and persists the marker for that. This is so if the leader
+     * lists this server's node ID under a lost Raft peer ID, or did so earlier.
+     */
     private boolean markIfReplacing(MemberInfo info) throws IOException {
         if (!files.replacesIn(shard, info) && info.details().voters().stream().anyMatch(this::isLostPredecessor)) {
             files.markReplacement(shard, info);
@@ -406,15 +447,15 @@ public final class LifecycleRunner {
     }
 
     /**
-     * Raft addresses of the leaders that the members of this group name. They may have joined after this one was cut
-     * off.
+     * Returns the distinct Raft addresses that the reachable members of this group report as their leader. Such a
+     * leader may have joined after this replica was partitioned.
      */
     private List<String> leaders() {
-        Set<String> asked = others();
-        if (!leader.isEmpty()) {
-            asked.add(leader); // That renews the connection if it leads to another server.
+        Set<String> addresses = others();
+        if (!leaderAddress.isEmpty()) {
+            addresses.add(leaderAddress); // The query also repairs a misrouted connection.
         }
-        return Stream.concat(Stream.of(peers.self()), asked.stream().map(this::memberAt))
+        return Stream.concat(Stream.of(peers.self()), addresses.stream().map(this::memberAt))
                 .map(member -> member == null ? "" : member.leader())
                 .filter(address -> !address.isEmpty())
                 .distinct()
@@ -422,19 +463,19 @@ public final class LifecycleRunner {
     }
 
     private Event askToBeAdded() throws IOException {
-        if (leader.isEmpty()) {
+        if (leaderAddress.isEmpty()) {
             throw new IOException("no member knows a leader that could add this server" + BootstrapPlanner.IF_MOVED);
         }
         MemberInfo ofLeader = askLeader();
-        Event refusal = refusalOfNamesake(ofLeader);
+        Event refusal = stopIfNodeIdInUse(ofLeader);
         if (refusal != null) {
             return refusal;
         }
         MembershipChange change = new MembershipChange(config.nodeId(), files.peerId(), config.raftAddress());
         if (!markIfReplacing(ofLeader)) {
-            calls.add(leader, change);
-        } else if (!calls.replace(leader, change)) {
-            invitation = null;
+            calls.add(leaderAddress, change);
+        } else if (!calls.replace(leaderAddress, change)) {
+            inviterAddress = null;
             return new Event.Excluded();
         }
         return new Event.Added();
@@ -455,9 +496,9 @@ public final class LifecycleRunner {
     }
 
     /**
-     * Whether the group of this replica has committed that this server is no member of it.
+     * Returns whether this replica's Raft group has committed a configuration without this server.
      *
-     * @throws IOException if the server at the address does not lead that group with a majority
+     * @throws IOException if the server at the address is not that group's leader, or no quorum confirms it
      */
     public boolean isExcluded(String leaderAddress) throws IOException {
         MemberInfo confirmed = calls.confirm(leaderAddress);
@@ -470,7 +511,10 @@ public final class LifecycleRunner {
         return !confirmed.lists(files.peerId());
     }
 
-    /** Null unless the server at an address answers, and is in the group of this replica. */
+    /**
+     * Returns the status of the server at an address, or null if it does not respond or is not in this replica's Raft
+     * group.
+     */
     private @Nullable MemberInfo memberAt(String address) {
         MemberInfo info = peers.infoAt(address);
         RaftGroupId id = group.id();

@@ -4,35 +4,43 @@ import io.blockdb.raft.calls.MemberIntent;
 import io.blockdb.raft.calls.ReleasedTexts;
 import java.util.Locale;
 
-/** Where a replica is in its life. ARCHITECTURE.md has the diagram. */
+/** The phase of a replica's membership in its Raft group. ARCHITECTURE.md has the state diagram. */
 public sealed interface MemberState {
-    /** What it waits for, and what an operator can do. */
+    /** Returns what the replica is waiting for, and what an operator can do about it. */
     String waitingFor();
 
-    /** What it tells the servers that may form a cluster, or add it to one. */
+    /** Returns the intent that the replica reports to servers that may form a cluster with it, or add it to one. */
     default MemberIntent intent() {
         return new MemberIntent.None();
     }
 
-    /** The name of the case, as {@code cluster status} shows it. */
+    /** Returns the name of this phase in snake case, as {@code cluster status} shows it. */
     default String phase() {
         return getClass().getSimpleName().replaceAll("\\B(?=[A-Z])", "_").toLowerCase(Locale.ROOT);
     }
 
-    /** It has no group, and asks its peers whether to form or to join one. */
+    /** The replica has no Raft group, and queries its peers to decide whether to form or join one. */
     record Searching(String waitingFor, MemberIntent intent) implements MemberState {}
 
-    /** The same, after {@code cluster recover} or {@code cluster choose}. */
+    /**
+     * The replica has no Raft group after {@code cluster recover} or {@code cluster choose}, and queries its peers to
+     * decide whether to form or join one.
+     */
     record Recovering(String waitingFor, MemberIntent intent) implements MemberState {}
 
-    /** It has formed a group. Until a majority has joined, it would acknowledge writes that no other server has. */
+    /**
+     * The replica has formed a Raft group, and waits for a majority of the founders to join. If it served earlier, it
+     * would acknowledge writes that no other server has.
+     */
     record Forming(String waitingFor) implements MemberState {}
 
-    /** It fetches the ledger of a group. */
+    /** The replica is fetching the ledger of the Raft group that it will join. */
     record Copying(String waitingFor) implements MemberState {}
 
     /**
-     * It has entered a group whose leader may not have added it yet. The failure is that of its last request, or empty.
+     * The replica has started Raft for a group, and asks the leader to add it to the configuration.
+     *
+     * @param failure why the last request to be added failed; empty if none has failed
      */
     record Joining(String failure) implements MemberState {
         @Override
@@ -46,7 +54,12 @@ public sealed interface MemberState {
         }
     }
 
-    /** It was added, and needs a leader and all that was committed. The advice is empty while it follows one. */
+    /**
+     * The replica is in the Raft configuration, but must find a leader and apply all committed entries before it
+     * serves.
+     *
+     * @param advice a hint for the operator; empty while the replica follows a leader
+     */
     record CatchingUp(String reason, String advice) implements MemberState {
         @Override
         public String waitingFor() {
@@ -55,17 +68,22 @@ public sealed interface MemberState {
     }
 
     /**
-     * @param leaderSeen the nanoseconds at which it last had a leader or asked whether it was removed
-     * @param waitingFor empty unless it has had no leader for seconds
+     * The replica serves clients.
+     *
+     * @param leaderSeen the monotonic time, in nanoseconds, at which the replica last had a leader or checked whether
+     *     it was removed
+     * @param waitingFor empty unless the replica has had no leader for several seconds
      */
     record Serving(long leaderSeen, String waitingFor) implements MemberState {}
 
-    /** It knows that it was removed, and still has its log. */
+    /** The replica has learnt of its removal, and has not yet deleted its Raft log. */
     record Leaving(String waitingFor) implements MemberState {}
 
-    /** It keeps its ledger, and joins again only if it is invited. */
+    /**
+     * The replica was removed, and has deleted its Raft log. It keeps its ledger, and rejoins only if it is invited.
+     */
     record Removed(String waitingFor) implements MemberState {}
 
-    /** It does nothing more in this process. */
+    /** The terminal state: the replica does nothing more until the process restarts. */
     record Stopped(String waitingFor) implements MemberState {}
 }

@@ -10,7 +10,6 @@ import io.blockdb.raft.group.LogState;
 import io.blockdb.raft.group.MemberCalls;
 import io.blockdb.raft.group.MemberConfig;
 import io.blockdb.raft.group.MemberInfo;
-import io.blockdb.raft.group.MemberService;
 import io.blockdb.raft.group.MembershipChange;
 import io.blockdb.raft.group.PeerDirectory;
 import io.blockdb.raft.group.ReplicationGroup;
@@ -31,9 +30,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes who belongs to the cluster, and who leads it.
+ * Changes the Raft configuration of one group, one voter at a time, and transfers leadership. Any member may call
+ * {@link #add} and {@link #remove}. The leader executes the resulting {@link #change} or {@link #replace} request.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe. The monitor of this object serialises configuration changes.
  */
 public final class Membership {
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
@@ -49,16 +49,18 @@ public final class Membership {
     private final Supplier<CompletableFuture<Void>> catchUp;
     private final Consumer<String> onRemoved;
 
-    /** Refuses a server whose release is too old for the cluster. */
+    /** Rejects a joining server whose release is too old for the cluster. */
     @FunctionalInterface
     public interface Admission {
         void admit(MemberInfo newcomer) throws MemberRefusedException;
     }
 
     /**
-     * @param inCluster whether an id votes in shard 0, as far as this server knows
-     * @param catchUp completes once this member knows everything that was committed before
-     * @param onRemoved gets the name of each member that this one has removed as the leader
+     * Creates the membership manager of one Raft group.
+     *
+     * @param inCluster tests whether a peer is a voter in the local configuration of shard 0
+     * @param catchUp starts a barrier that completes once this member has applied everything committed before it
+     * @param onRemoved receives the node ID of each member that this member has removed as the leader
      */
     public Membership(
             ReplicationGroup group,
@@ -79,9 +81,14 @@ public final class Membership {
         this.onRemoved = onRemoved;
     }
 
-    // ---- Confirming
+    // ---- Confirming leadership
 
-    /** As {@link MemberService.Handler#confirm}. */
+    /**
+     * Returns this leader's status, after a quorum has confirmed its leadership. The configuration in the status is
+     * committed.
+     *
+     * @throws IOException if this member is not the leader, or a configuration change is in progress
+     */
     public MemberInfo confirm() throws IOException {
         if (group.leads()) {
             awaitCurrent();
@@ -97,7 +104,12 @@ public final class Membership {
 
     // ---- Changing, from any member
 
-    /** As {@code RaftMember.add}. */
+    /**
+     * Invites a running server to join, and waits until a configuration that includes it is committed. The invited
+     * server copies the ledger, and then itself asks the leader to add it.
+     *
+     * @throws MemberRefusedException if the server cannot be added, or has not joined within 30 seconds
+     */
     public void add(String nodeId, String raftAddress) throws IOException {
         awaitCurrent();
         RaftPeer known = group.find(nodeId);
@@ -109,9 +121,9 @@ public final class Membership {
             throw new MemberRefusedException("'" + nodeId + "' is a member already, at " + known.getAddress()
                     + "; remove it first, or give the new one another name");
         }
-        String there = peerDirectory.nodeAt(raftAddress);
-        if (!there.isEmpty() && !there.equals(nodeId)) {
-            throw new MemberRefusedException(raftAddress + " is the address of member '" + there + "'");
+        String addressOwner = peerDirectory.nodeAt(raftAddress);
+        if (!addressOwner.isEmpty() && !addressOwner.equals(nodeId)) {
+            throw new MemberRefusedException(raftAddress + " is the address of member '" + addressOwner + "'");
         }
         MemberInfo own = peerDirectory.self();
         MemberInfo newcomer = peerDirectory.infoAt(raftAddress);
@@ -129,9 +141,9 @@ public final class Membership {
         }
         admit(newcomer);
         calls.invite(raftAddress, own.raftAddress());
-        long end = config.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(CHANGE_MILLIS);
+        long deadline = config.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(CHANGE_MILLIS);
         while (group.find(nodeId) == null || group.isChanging()) {
-            if (config.clock().nanos() - end > 0) {
+            if (config.clock().nanos() - deadline > 0) {
                 MemberInfo now = peerDirectory.infoAt(raftAddress);
                 throw new MemberRefusedException(
                         "'" + nodeId + "' did not join within " + CHANGE_MILLIS / 1000 + " seconds"
@@ -152,7 +164,12 @@ public final class Membership {
                 + " those options and a new, empty --data-dir";
     }
 
-    /** As {@code RaftMember.remove}. */
+    /**
+     * Asks the leader to remove a member, and returns when the change is committed. Retries for up to 30 seconds,
+     * across leader changes.
+     *
+     * @throws MemberRefusedException if the member does not exist or cannot be removed
+     */
     public void remove(String nodeId) throws IOException {
         awaitCurrent();
         GroupMembers members = group.members();
@@ -172,7 +189,7 @@ public final class Membership {
 
     private void askToRemove(String nodeId) throws IOException {
         MembershipChange change = MembershipChange.remove(nodeId);
-        long end = config.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(CHANGE_MILLIS);
+        long deadline = config.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(CHANGE_MILLIS);
         for (; ; ) {
             RaftPeer leader = group.leader();
             try {
@@ -188,7 +205,7 @@ public final class Membership {
             } catch (MemberRefusedException e) {
                 throw e;
             } catch (IOException e) {
-                if (config.clock().nanos() - end > 0) {
+                if (config.clock().nanos() - deadline > 0) {
                     throw e;
                 }
                 LOG.debug("'{}' is not removed yet: {}", nodeId, e.toString());
@@ -212,9 +229,9 @@ public final class Membership {
     // ---- Changing, on the leader
 
     /**
-     * Hands over a lead for which this member is not fit. Ratis refuses a transfer until the first entry of the term
-     * and each change of the members are committed, which a disk that hangs prevents. Only stepping down would not do,
-     * because the former leader usually wins again.
+     * Transfers leadership because this member is unfit to be the leader. If the disk hangs, a successor is nominated
+     * instead: Ratis rejects a transfer until the term's first entry and any configuration change are committed, which
+     * a hung disk prevents. Merely stepping down would not help, because the former leader usually wins again.
      */
     public void giveUpLead(boolean diskHangs) {
         try {
@@ -228,7 +245,10 @@ public final class Membership {
         }
     }
 
-    /** This member cannot store a vote, so the others must be a majority without it. */
+    /**
+     * Asks a healthy follower to start an election. This member's disk hangs, so it cannot persist a vote, and the
+     * other members must form a quorum without it.
+     */
     private void nominateSuccessor() throws IOException {
         List<MemberInfo> others = peerDirectory.fetchAll();
         if (2 * others.size() <= group.peers().size()) {
@@ -246,12 +266,12 @@ public final class Membership {
     }
 
     /**
-     * Hands the lead to another member, if this one has it and another one answers. Ratis would wait for seconds for a
-     * member that has just stopped.
+     * Transfers leadership to a follower, if this member is the leader. Only followers that respond are tried, because
+     * Ratis would wait for seconds for one that has just stopped.
      *
-     * @param toAny whether a member will do that cannot lead well, if there is no other
+     * @param allowUnfit whether to fall back to a follower that is unfit to lead, if no fit one takes over
      */
-    public void transferLeadership(boolean toAny) throws IOException {
+    public void transferLeadership(boolean allowUnfit) throws IOException {
         List<RaftPeer> unfit = new ArrayList<>();
         IOException failure = null;
         for (RaftPeer follower : group.followers()) {
@@ -269,7 +289,7 @@ public final class Membership {
                 failure = e;
             }
         }
-        if (toAny && !unfit.isEmpty()) {
+        if (allowUnfit && !unfit.isEmpty()) {
             group.transferLeadership(unfit.get(0));
         } else if (failure != null) {
             throw failure;
@@ -277,11 +297,11 @@ public final class Membership {
     }
 
     /**
-     * Adds or removes a member. Returns when the change is committed. Removing a member that is gone already succeeds,
-     * because the request may be repeated.
+     * Adds or removes a member on the leader, and returns when the change is committed. Idempotent: removing an absent
+     * member succeeds, because the request may be retried.
      *
-     * @throws MemberRefusedException if the change is not possible, and why
-     * @throws IOException if it is to be asked for again, perhaps of another leader
+     * @throws MemberRefusedException if the change is not possible; the message gives the reason
+     * @throws IOException if the request should be retried, perhaps at another leader
      */
     public synchronized void change(MembershipChange change) throws IOException {
         GroupMembers members = group.committedMembers();
@@ -292,14 +312,18 @@ public final class Membership {
         }
     }
 
-    /** As {@link MemberService.Handler#replace}. */
+    /**
+     * Adds a server in place of the member with the same node ID, on the leader. Returns false, without adding the
+     * server, if that member has been removed meanwhile.
+     */
     public synchronized boolean replace(MembershipChange change) throws IOException {
         GroupMembers members = group.committedMembers();
         if (members.find(change.nodeId()) != null) {
             commitAddition(members, change);
             return true;
         }
-        // The server deletes its log after this answer, so a former leader must not give it.
+        // The caller deletes its Raft log if this returns false, so a quorum must first confirm that this leader is
+        // current.
         if (confirm().details().voters().stream()
                 .anyMatch(member -> member.nodeId().equals(change.nodeId()))) {
             throw new IOException("the members have changed meanwhile");
@@ -325,7 +349,10 @@ public final class Membership {
         onRemoved.accept(nodeId);
     }
 
-    /** A leader does not take its own vote away. The request is repeated at the next leader. */
+    /**
+     * Transfers leadership and throws if the voter to remove is this leader. The caller then retries at the next
+     * leader.
+     */
     private void handOverIfSelf(RaftPeer leaving) throws IOException {
         if (group.isSelf(leaving)) {
             transferLeadership(true);
@@ -334,8 +361,8 @@ public final class Membership {
     }
 
     /**
-     * First each voter that has the newcomer's name or address becomes a vacancy. Then the newcomer is added. Each step
-     * is a change of its own. The newcomer repeats its request, so the next leader goes on where this one has stopped.
+     * Adds a voter. Any voter with the newcomer's node ID or address first becomes a vacancy, in a separate
+     * configuration change. The newcomer retries its request, so a new leader resumes an interrupted replacement.
      */
     private void commitAddition(GroupMembers before, MembershipChange change) throws IOException {
         assert Thread.holdsLock(this) : "one change at a time";
@@ -378,8 +405,9 @@ public final class Membership {
     }
 
     /**
-     * A request may arrive after its sender has joined and was removed or replaced. A server that knows no members has
-     * never joined. Any other must say that it still asks, unless its release says nothing.
+     * Rejects a delayed request from a server that has since joined and been removed or replaced. A server with an
+     * empty configuration has never joined. Any other server must still report the intent to be added, unless its
+     * release reports no intent.
      */
     private static void requireStillAsking(MemberInfo server) throws IOException {
         boolean asks = server.members().isEmpty()
@@ -390,7 +418,10 @@ public final class Membership {
         }
     }
 
-    /** The servers that form a cluster join one after the other, so any of them may run an older release. */
+    /**
+     * Rejects a newcomer whose release is too old. Configured peers are exempt: the founders of a cluster join one
+     * after another, so any of them may run an older release.
+     */
     private void admit(MemberInfo newcomer) throws MemberRefusedException {
         if (!config.peers().contains(newcomer.raftAddress())) {
             admission.admit(newcomer);
@@ -408,17 +439,19 @@ public final class Membership {
                 lost.add(Voter.nameOf(peer.getId()));
             }
         }
-        int left = peers.size() - 1;
-        int alive = left - lost.size();
-        if (alive <= left / 2) {
-            throw new MemberRefusedException("without '" + name + "' the cluster would have no majority: of the " + left
-                    + " other members, " + String.join(", ", lost) + " cannot be reached. Remove those first");
+        int remaining = peers.size() - 1;
+        int alive = remaining - lost.size();
+        if (alive <= remaining / 2) {
+            throw new MemberRefusedException(
+                    "without '" + name + "' the cluster would have no majority: of the " + remaining
+                            + " other members, " + String.join(", ", lost) + " cannot be reached. Remove those first");
         }
     }
 
     /**
-     * A name is free if no other server answers to it. A shard follows the cluster, so there an id that the cluster has
-     * given up is gone, even if its machine has returned.
+     * Checks that the member with the newcomer's node ID, if any, is lost and may be replaced: it is not this leader,
+     * and does not respond at another address. Other shards follow shard 0, so there a peer ID that shard 0 has dropped
+     * counts as lost, even if its machine has returned.
      */
     private void requireGone(@Nullable RaftPeer known, MembershipChange change) throws MemberRefusedException {
         if (known == null || (group.shard() > 0 && !inCluster.test(known))) {
@@ -433,8 +466,9 @@ public final class Membership {
     }
 
     /**
-     * Two members cannot have one address. Only the operator may remove a member from the cluster. A shard follows that
-     * decision, so there the newcomer replaces the former owner of its address.
+     * Checks that no member with another node ID has the newcomer's address. This applies only to shard 0, from which
+     * only an operator may remove a member. Other shards follow that decision, so there the newcomer replaces the
+     * address's former owner.
      */
     private void requireFreeAddress(MembershipChange change) throws MemberRefusedException {
         String owner = peerDirectory.nodeAt(change.raftAddress());
@@ -445,7 +479,7 @@ public final class Membership {
         }
     }
 
-    /** Tells a server that it is no member any more. Raft does not. */
+    /** Notifies a server of its removal, which Raft itself does not do. A failure is only logged. */
     private void notifyRemoved(RaftPeer peer) {
         try {
             calls.notifyRemoved(peer);

@@ -33,44 +33,54 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directory {@code raft/} of a server: its id in Raft, and the markers and logs of its replicas.
+ * Manages a server's directory {@code raft/}, which holds its Raft peer ID, and the marker files and Raft logs of its
+ * replicas.
  *
- * <p>A server keeps its id as long as it keeps its votes and its logs. It gets a new one if it has lost them, if its
- * address has changed, and after {@code cluster recover}.
+ * <p>A server keeps its peer ID only as long as it keeps its votes and logs. It gets a new ID if it has lost them, if
+ * its address has changed, and after {@code cluster recover}.
  *
- * <p>Threading: any thread, once shard 0 is {@linkplain #open open}.
+ * <p>Threading: thread-safe once shard 0 is {@linkplain #open open}.
  */
 public final class RaftDirectory {
     private static final Logger LOG = LoggerFactory.getLogger(RaftDirectory.class);
 
     /**
-     * The files that say where a member is in its life. Each replica has the first five, and only shard 0 the others.
+     * The marker files that persist a replica's lifecycle phase across crashes. Any replica can have the first five,
+     * and only shard 0 the other three. {@link #REMOVED} means that the Raft group has removed the replica, which
+     * rejoins only if it is invited.
      */
     public enum Marker {
         REMOVED,
+        /** The replica is forming a Raft group, and does not serve until a majority has joined. */
         FORMING,
-        /** It has entered a group, and must ask to be added. */
+        /** The replica has started Raft for a group, and must ask the leader to add it. */
         ENTERING,
         /**
-         * It joins in place of the member of its name. If an operator removes that member meanwhile, it must not join
-         * as a new one. The lines are the id of the group and the addresses of its members, because the one that it
-         * knows may fail.
+         * The replica joins in place of the member with the same node ID. If an operator removes that member meanwhile,
+         * the replica must not join as a new one. The file contains the group ID and then the members' addresses, one
+         * per line, because the one member that the replica was configured with may fail.
          */
         REPLACING,
-        /** As {@code SnapshotInstaller} describes. */
+        /** A block transfer by {@code SnapshotInstaller} is unfinished, so the replica must not apply Raft entries. */
         FETCHING,
-        /** From the command line: one word, which says what the next start does ({@link Recovery}). */
+        /**
+         * The command line has requested a recovery at the next start. The file contains the name of a
+         * {@link Recovery}.
+         */
         RECOVER,
-        /** The same, from when the logs are set aside until the server serves. */
+        /**
+         * A recovery is in progress. This file replaces {@link #RECOVER} once the Raft logs are set aside, and is
+         * deleted when the server has caught up.
+         */
         RECOVERING,
-        /** The server has lost to another {@code Generation}, and does not start. */
+        /** The server's cluster has lost to another {@code Generation} of the ledger, so the server does not start. */
         SUPERSEDED
     }
 
     public final FileSystem disk;
     public final Path directory;
 
-    /** Where Ratis keeps the logs. */
+    /** The storage directory of Ratis, with one subdirectory for each Raft group's log. */
     public final Path groups;
 
     final MemberConfig config;
@@ -90,16 +100,16 @@ public final class RaftDirectory {
         this.peerFile = PeerFile.path(config.directory());
     }
 
-    /** Where a replica keeps its own files of Raft. */
+    /** Returns the directory for a replica's marker files and other Raft state, apart from its log. */
     public Path directoryOf(int shard) {
         return shard == 0 ? directory : directory.resolve("shard-" + shard);
     }
 
     /**
-     * Prepares the files of a replica. Shard 0 comes first. Its database must be open, because that lock protects the
-     * files.
+     * Prepares a replica's directory. For shard 0, which must be opened first, this also begins a requested recovery
+     * and selects the Raft peer ID. The database of shard 0 must be open, because its lock also protects these files.
      *
-     * @throws IOException if the directory belongs to another node, or if this server must not start as it is
+     * @throws IOException if the directory belongs to another node, or its state forbids this server to start
      */
     public void open(int shard) throws IOException {
         disk.createDirectories(directoryOf(shard));
@@ -109,7 +119,7 @@ public final class RaftDirectory {
                 throw new IOException("another cluster goes on with this ledger, so the member in " + config.directory()
                         + " has stopped. " + ForkRecords.ADVICE);
             }
-            recovery(Marker.RECOVERING); // A damaged file stops the start.
+            recovery(Marker.RECOVERING); // Fails the start if the marker is corrupt.
             PeerFile known = PeerFile.read(disk, config.directory());
             wasMember = known != null;
             peer = known == null ? firstId() : keepOrRenew(known);
@@ -121,13 +131,14 @@ public final class RaftDirectory {
     // ---- Markers
 
     /**
-     * The state in which a replica goes on. A marker that does not fit is stale, because a crash can come between a
-     * marker and its step. Also, releases up to 0.3.0 keep {@code REMOVED} until a member that was taken back serves.
-     * So only the leader can say whether a replica with a log was removed.
+     * Derives a replica's phase from its marker files and its Raft log. A marker that contradicts the log is stale and
+     * ignored, because a crash can separate a marker from its action. Releases up to 0.3.0 also keep {@code REMOVED}
+     * until a re-added member serves. So only the leader can determine whether a replica that has a log was removed.
      *
-     * @param inGroup whether Ratis has its log
-     * @param knowsMembers whether that log has a list of members. The first releases wrote no {@code ENTERING}
-     * @param reason what the replica has last waited for
+     * @param inGroup whether Ratis has a log for the replica
+     * @param knowsMembers whether that log contains a configuration. Needed because the first releases wrote no
+     *     {@code ENTERING}
+     * @param reason the replica's last reason for waiting
      */
     MemberState state(int shard, boolean inGroup, boolean knowsMembers, String reason) throws IOException {
         if (!inGroup && has(shard, Marker.REMOVED)) {
@@ -159,14 +170,14 @@ public final class RaftDirectory {
         if (marker != Marker.REPLACING) {
             DurableFile.delete(disk, path(shard, marker));
         } else if (has(shard, marker) || !replacement(shard).isEmpty()) {
-            synchronized (this) { // An invitation deletes it while the replica may be writing it.
+            synchronized (this) { // An invitation may delete the marker while the replica writes it.
                 DurableFile.delete(disk, path(shard, marker));
                 replacements.remove(shard);
             }
         }
     }
 
-    /** The lines of {@link Marker#REPLACING}; none without it. */
+    /** Returns the lines of the {@link Marker#REPLACING} file, or an empty list if that marker is absent. */
     List<String> replacement(int shard) {
         return replacements.getOrDefault(shard, List.of());
     }
@@ -184,25 +195,30 @@ public final class RaftDirectory {
         replacements.put(shard, lines);
     }
 
-    // ---- The id
+    // ---- The Raft peer ID
 
     public String peerId() {
         return Objects.requireNonNull(peer).peerId();
     }
 
-    /** This server in Raft. */
+    /** Returns this server's Raft peer ID and address. */
     public RaftPeer self() {
         return ReplicationGroup.peer(peerId(), config.raftAddress());
     }
 
-    /** Marks the directory as a member's. Called before this server copies a block or enters a group. */
+    /**
+     * Persists the Raft peer ID, which marks the data directory as a cluster member's. Called before this server copies
+     * a block or enters a group.
+     */
     synchronized void recordId() throws IOException {
         if (!disk.exists(peerFile)) {
             Objects.requireNonNull(peer).write(disk, config.directory());
         }
     }
 
-    /** Takes that mark away, so that a new ledger can be founded in the directory. */
+    /**
+     * Deletes the peer ID file, so that the directory can be opened as a standalone database to create a new ledger.
+     */
     public synchronized void eraseId() throws IOException {
         DurableFile.delete(disk, peerFile);
     }
@@ -212,7 +228,10 @@ public final class RaftDirectory {
                 config.nodeId(), config.raftAddress(), config.options().environment());
     }
 
-    /** Each release records the id before it enters a group, so no crash leaves these files without one. */
+    /**
+     * Generates the peer ID for a directory that has no ID file. Fails if Raft logs or membership markers exist: every
+     * release persists the ID before it enters a group, so no crash can explain that state.
+     */
     private PeerFile firstId() throws IOException {
         List<Path> found = new ArrayList<>(LogFiles.all(disk, groups));
         for (Marker marker : List.of(Marker.ENTERING, Marker.REMOVED)) {
@@ -235,7 +254,7 @@ public final class RaftDirectory {
         }
         List<Path> logs = LogFiles.all(disk, groups);
         if (!logs.isEmpty()) {
-            // Raft accepts no other address for a known id.
+            // Keep the ID only if the address is unchanged, because Raft accepts no new address for a known ID.
             if (known.raftAddress().isEmpty() || known.raftAddress().equals(config.raftAddress())) {
                 return known;
             }
@@ -270,21 +289,25 @@ public final class RaftDirectory {
         throw new IOException(path(0, marker) + " is damaged; run 'cluster recover' again");
     }
 
-    /** Each step can be repeated after a crash. */
+    /**
+     * Begins the recovery that the {@code RECOVER} marker requests, if there is one: sets the Raft logs aside, clears
+     * the other markers, and writes {@code RECOVERING}. Each step can be repeated after a crash.
+     */
     private void beginRecovery() throws IOException {
-        Recovery asked = recovery(Marker.RECOVER);
-        if (asked == null) {
+        Recovery requested = recovery(Marker.RECOVER);
+        if (requested == null) {
             return;
         }
-        GenerationFile chosen =
-                asked == Recovery.CHOSEN ? GenerationFile.read(disk, directory).chosen() : null;
+        GenerationFile chosen = requested == Recovery.CHOSEN
+                ? GenerationFile.read(disk, directory).chosen()
+                : null;
         if (chosen != null) {
-            unmark(0, Marker.RECOVER); // First, because the same request would mean a recovery afterwards.
+            unmark(0, Marker.RECOVER); // First, or a crash would turn the request into a recovery.
             chosen.write(disk, directory);
             return;
         }
         List<Path> logs = LogFiles.all(disk, groups);
-        if (asked == Recovery.REJOIN) {
+        if (requested == Recovery.REJOIN) {
             requireDispensable(logs.isEmpty() ? copiesOf(0).allFormer() : logs);
             copiesOf(0).giveUpFormer();
             if (!logs.isEmpty()) {
@@ -299,7 +322,7 @@ public final class RaftDirectory {
             for (Marker marker : EnumSet.range(Marker.REMOVED, Marker.FETCHING)) {
                 DurableFile.delete(disk, replica.resolve(marker.name()));
             }
-            if (asked == Recovery.REJOIN) {
+            if (requested == Recovery.REJOIN) {
                 AppliedPoint.delete(disk, replica);
             }
         }
@@ -314,12 +337,13 @@ public final class RaftDirectory {
     }
 
     /**
-     * A log may have the only copy of an acknowledged write, unless its group or a successor has a leader without it.
+     * Checks that the Raft logs may be discarded. A log may hold the only copy of an acknowledged write, unless its
+     * group or a later generation has a leader without this server.
      */
     private void requireDispensable(List<Path> logs) throws IOException {
-        boolean lost = has(0, Marker.SUPERSEDED);
+        boolean superseded = has(0, Marker.SUPERSEDED);
         String group = FormerCluster.findLeaderless(
-                calls, config, logs, (own, led) -> lost || Generation.of(led) >= Generation.of(own));
+                calls, config, logs, (own, led) -> superseded || Generation.of(led) >= Generation.of(own));
         if (group != null) {
             throw new IOException("this member keeps its Raft log, because without it " + group
                     + " has no leader that answers. Start the other members first, or name one with --join."
@@ -327,23 +351,29 @@ public final class RaftDirectory {
         }
     }
 
-    /** Whether an operator has asked for a recovery that has not ended yet. */
+    /** Returns whether a recovery that an operator requested is still in progress. */
     public boolean isRecovering() throws IOException {
         return has(0, Marker.RECOVERING);
     }
 
-    /** Whether this server only ever joins a cluster. */
+    /** Returns whether this server may only join a cluster, and never form one. */
     boolean onlyJoins() throws IOException {
         return config.join() || recovery(Marker.RECOVERING) == Recovery.REJOIN;
     }
 
-    /** Whether this server may form a cluster without any peer. A member's directory would begin a second history. */
+    /**
+     * Returns whether this server may form a cluster without any peer. A former member may not, because it would fork
+     * the ledger, unless the operator requested that or an earlier forming was interrupted.
+     */
     boolean mayFormAlone() throws IOException {
         Recovery recovery = recovery(Marker.RECOVERING);
         return !wasMember || recovery == Recovery.ALONE || recovery == Recovery.CHOSEN || has(0, Marker.FORMING);
     }
 
-    /** A replica has caught up with its group, so it needs nothing from an earlier one. */
+    /**
+     * Deletes a replica's set-aside Raft logs once it has caught up with its new group. For shard 0, this also ends the
+     * recovery.
+     */
     void endRecovery(int shard) throws IOException {
         copiesOf(shard).deleteLogs();
         if (shard == 0) {
@@ -357,12 +387,15 @@ public final class RaftDirectory {
         return new LogCopies(disk, directory, directoryOf(shard), shard);
     }
 
-    /** The log of a replica from before a recovery, unless it has a new one. */
+    /**
+     * Returns the directory of a replica's Raft log from before a recovery. The list is empty if there is none, or if
+     * the replica already has a new log.
+     */
     public List<Path> formerLogs(int shard) throws IOException {
         return LogFiles.ofShard(disk, groups, shard).isEmpty() ? copiesOf(shard).former() : List.of();
     }
 
-    /** Deletes the log of a group to which this server does not belong. */
+    /** Deletes a replica's Raft log. The server must no longer belong to that log's group. */
     public void deleteLog(int shard) throws IOException {
         for (Path log : LogFiles.ofShard(disk, groups, shard)) {
             copiesOf(shard).delete(log);

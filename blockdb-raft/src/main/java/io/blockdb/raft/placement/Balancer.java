@@ -19,31 +19,35 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Makes the moves of {@link ClusterTopology#plan}. It runs on the leader of shard 0 and stores nothing, so the next
- * leader goes on where it has stopped. One replica is copied at a time, and the old one leaves only when the new one
- * serves.
+ * Executes the rebalancing moves of {@link ClusterTopology#plan}. It runs on the leader of shard 0 and has no durable
+ * state, so the next leader simply continues. One replica is copied at a time, and the old replica is removed only when
+ * the new one serves.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class Balancer {
     private static final Logger LOG = LoggerFactory.getLogger(Balancer.class);
-    private static final Duration ANSWER = Duration.ofSeconds(45);
-
-    /** A ledger of a new cluster has only keys. All such ledgers are copied at once. */
-    private static final long NEW_BLOCKS = 8;
-
-    /** A change of the leader holds up writes, so a shard has one at most this often. */
-    private static final long LEAD_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final Duration MOVE_TIMEOUT = Duration.ofSeconds(45);
 
     /**
-     * Members refuse a move during an election or another move. So a move is reported once it has failed for this long.
+     * The block count up to which a shard counts as new, with only signing keys in its ledger. Such shards are all
+     * copied concurrently.
+     */
+    private static final long NEW_SHARD_BLOCKS_MAX = 8;
+
+    /** The minimum interval between leadership transfers of one shard, because each transfer delays writes. */
+    private static final long TRANSFER_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /**
+     * How long a move must keep failing before it is reported. Brief failures are normal, because members reject moves
+     * during an election or another move.
      */
     private static final long FAILING_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final Calls calls;
     private final Map<Integer, Long> handedOverAt = new HashMap<>();
-    private Set<RebalanceMove> before = Set.of();
-    private final Set<RebalanceMove> announced = new HashSet<>();
+    private Set<RebalanceMove> previousMoves = Set.of();
+    private final Set<RebalanceMove> loggedMoves = new HashSet<>();
     private final Map<RebalanceMove, Failure> failures = new HashMap<>();
 
     private record Failure(long since, String message) {}
@@ -52,7 +56,7 @@ public final class Balancer {
         this.calls = calls;
     }
 
-    /** Makes the next moves. Returns whether any can be made. */
+    /** Makes the next moves of the plan. Returns whether any move is currently possible. */
     public boolean step(ClusterTopology topology, ShardLayout layout) {
         List<RebalanceMove> possible = topology.plan(layout).stream()
                 .filter(move -> move.waitsFor().isEmpty())
@@ -62,26 +66,27 @@ public final class Balancer {
         boolean copying = false;
         for (RebalanceMove move : possible) {
             ReplicaStatus leader = Objects.requireNonNull(topology.leader(move.shard()));
-            boolean copies = move.kind() == RebalanceMove.Kind.ADD && leader.blocks() > NEW_BLOCKS;
+            boolean copies = move.kind() == RebalanceMove.Kind.ADD && leader.blocks() > NEW_SHARD_BLOCKS_MAX;
             if ((copies && copying) || isTooSoon(move) || !touched.add(move.shard())) {
                 continue;
             }
             copying |= copies;
-            // The servers answer at different moments, so one census may show a state that never was.
-            if (before.contains(move)) {
-                make(move, topology.serverOf(leader), topology.of(move.shard(), move.member()));
+            // Make a move only if two plans in a row contain it. Servers respond at different times, so one topology
+            // may show a state that never existed.
+            if (previousMoves.contains(move)) {
+                execute(move, topology.serverOf(leader), topology.of(move.shard(), move.member()));
                 if (move.kind() == RebalanceMove.Kind.REMOVE) {
-                    break; // It takes a while, so the census is old now.
+                    break; // A removal is slow, so the topology is stale now.
                 }
             }
         }
-        before = Set.copyOf(possible);
-        announced.retainAll(before);
-        failures.keySet().retainAll(before);
+        previousMoves = Set.copyOf(possible);
+        loggedMoves.retainAll(previousMoves);
+        failures.keySet().retainAll(previousMoves);
         return !touched.isEmpty();
     }
 
-    /** Why a move has been failing for a minute; null if none has. */
+    /** Returns the error of a move that has been failing for more than a minute, or null if there is none. */
     public @Nullable String problem() {
         return failures.values().stream()
                 .filter(failure -> System.nanoTime() - failure.since() > FAILING_NANOS)
@@ -92,15 +97,17 @@ public final class Balancer {
 
     private boolean isTooSoon(RebalanceMove move) {
         Long last = handedOverAt.get(move.shard());
-        return move.kind() == RebalanceMove.Kind.LEAD && last != null && System.nanoTime() - last < LEAD_NANOS;
+        return move.kind() == RebalanceMove.Kind.LEAD
+                && last != null
+                && System.nanoTime() - last < TRANSFER_INTERVAL_NANOS;
     }
 
-    private void make(RebalanceMove move, Voter leader, @Nullable ReplicaStatus replica) {
+    private void execute(RebalanceMove move, Voter leader, @Nullable ReplicaStatus replica) {
         int shard = move.shard();
         String nodeId = move.member().nodeId();
-        Holder member = calls.at(move.member(), Holder.class, 0, ANSWER);
-        Holder leading = calls.at(leader, Holder.class, 0, ANSWER);
-        Level level = announced.add(move) ? Level.INFO : Level.DEBUG;
+        Holder member = calls.at(move.member(), Holder.class, 0, MOVE_TIMEOUT);
+        Holder leading = calls.at(leader, Holder.class, 0, MOVE_TIMEOUT);
+        Level level = loggedMoves.add(move) ? Level.INFO : Level.DEBUG;
         LOG.atLevel(level).log("shard {}: {} on {} ({})", shard, move.kind(), nodeId, move.reason());
         try {
             switch (move.kind()) {

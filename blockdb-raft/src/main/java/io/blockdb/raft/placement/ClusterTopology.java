@@ -11,18 +11,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the servers of a cluster have said of their replicas, and what follows from it.
+ * The replicas that the servers of a cluster have reported, from which the shards' leaders and the rebalancing plan are
+ * derived.
  *
  * @param members the members of the cluster
- * @param replicas the replicas of the servers that have answered. A server that was removed may still have some
+ * @param replicas the replicas of the servers that responded. A removed server may still have some
  */
 public record ClusterTopology(List<Voter> members, List<ReplicaStatus> replicas) {
-    /** The replicas of a shard. */
+    /** Returns the reported replicas of a shard. */
     public List<ReplicaStatus> of(int shard) {
         return replicas.stream().filter(replica -> replica.shard() == shard).toList();
     }
 
-    /** The replica of a shard on a server, or null if it has none or has not answered. */
+    /** Returns a server's replica of a shard, or null if the server has none or did not respond. */
     public @Nullable ReplicaStatus of(int shard, Voter server) {
         return of(shard).stream()
                 .filter(replica -> replica.nodeId().equals(server.nodeId())
@@ -31,7 +32,7 @@ public record ClusterTopology(List<Voter> members, List<ReplicaStatus> replicas)
                 .orElse(null);
     }
 
-    /** The server of a replica, with its id in Raft if that is known. */
+    /** Returns the server that holds a replica. Its Raft peer ID is empty if no configuration lists the server. */
     Voter serverOf(ReplicaStatus replica) {
         return Stream.concat(members.stream(), replica.voters().stream())
                 .filter(voter -> replica.equals(of(replica.shard(), voter)))
@@ -39,12 +40,15 @@ public record ClusterTopology(List<Voter> members, List<ReplicaStatus> replicas)
                 .orElse(new Voter(replica.nodeId(), "", replica.raftAddress()));
     }
 
-    /** Where the shards should be. There must be a member. */
+    /** Returns the target placement of the shards on the current members, of which there must be at least one. */
     public Placement placement(ShardLayout layout) {
         return new Placement(members.stream().map(Voter::nodeId).toList(), layout.count(), layout.replicas());
     }
 
-    /** The replica that leads a shard, or null. */
+    /**
+     * Returns the leader of a shard, or null if there is none. If several replicas claim leadership, the highest term
+     * wins.
+     */
     public @Nullable ReplicaStatus leader(int shard) {
         return of(shard).stream()
                 .filter(ReplicaStatus::leads)
@@ -52,7 +56,7 @@ public record ClusterTopology(List<Voter> members, List<ReplicaStatus> replicas)
                 .orElse(null);
     }
 
-    /** The members of a shard as its leader knows them, or else as its longest replica does. */
+    /** Returns the members of a shard according to its leader or, if it has none, its replica with the most blocks. */
     public List<Voter> voters(int shard) {
         return Optional.ofNullable(leader(shard))
                 .or(() -> of(shard).stream().max(Comparator.comparingLong(ReplicaStatus::blocks)))
@@ -61,7 +65,8 @@ public record ClusterTopology(List<Voter> members, List<ReplicaStatus> replicas)
     }
 
     /**
-     * The steps that are left until every shard is in its place. Shards with the fewest serving replicas come first.
+     * Returns the moves that remain until every shard has its target placement and leader. Shards with the fewest
+     * serving replicas come first.
      */
     public List<RebalanceMove> plan(ShardLayout layout) {
         if (members.isEmpty()) {
@@ -101,12 +106,12 @@ public record ClusterTopology(List<Voter> members, List<ReplicaStatus> replicas)
 
     private void planReplicas(int shard, List<Voter> wanted, List<RebalanceMove> moves) {
         List<Voter> voters = voters(shard);
-        // A new replica gets its key from an old one, which must stay until then.
-        boolean signs = of(shard).stream().anyMatch(ReplicaStatus::canSign);
+        // An old replica must stay until the new one can sign, because it introduces the new replica's signing key.
+        boolean anyCanSign = of(shard).stream().anyMatch(ReplicaStatus::canSign);
         String incomplete = "";
         for (Voter member : wanted) {
             ReplicaStatus replica = of(shard, member);
-            boolean answers = of(0, member) != null;
+            boolean responds = of(0, member) != null;
             if (!voters.contains(member)) {
                 String reason = voters.size() < wanted.size()
                         ? "the shard has " + voters.size() + " of " + wanted.size() + " replicas"
@@ -116,12 +121,15 @@ public record ClusterTopology(List<Voter> members, List<ReplicaStatus> replicas)
                         shard,
                         member,
                         reason,
-                        answers ? "" : member.nodeId() + " does not answer"));
-            } else if (answers && replica == null) {
+                        responds ? "" : member.nodeId() + " does not answer"));
+            } else if (responds && replica == null) {
                 moves.add(move(
                         RebalanceMove.Kind.REMOVE, shard, member, "it has lost its replica, and must join again", ""));
             }
-            if (!voters.contains(member) || replica == null || !replica.serves() || (signs && !replica.canSign())) {
+            if (!voters.contains(member)
+                    || replica == null
+                    || !replica.serves()
+                    || (anyCanSign && !replica.canSign())) {
                 incomplete = "the replica on " + member.nodeId() + " does not serve yet";
             }
         }
@@ -141,6 +149,7 @@ public record ClusterTopology(List<Voter> members, List<ReplicaStatus> replicas)
         }
     }
 
+    /** Returns whether one of the voters has this node ID. */
     public static boolean names(List<Voter> voters, String nodeId) {
         return voters.stream().anyMatch(voter -> voter.nodeId().equals(nodeId));
     }

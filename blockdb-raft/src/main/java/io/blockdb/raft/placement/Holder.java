@@ -3,38 +3,47 @@ package io.blockdb.raft.placement;
 import java.io.IOException;
 import java.util.List;
 
-/** What members ask a server about its replicas. Each call can be repeated. */
+/**
+ * The RPC interface through which members query and manage the shard replicas that a server holds. Every call is safe
+ * to repeat.
+ */
 public interface Holder {
-    /** The state of all its replicas. */
+    /** Returns the status of all replicas on this server. */
     List<ReplicaStatus> replicas() throws IOException;
 
-    /** Begins to copy a shard from its leader and to join its group. Returns at once. */
+    /** Starts copying a shard from its leader, and joining its Raft group. Returns without waiting for the copy. */
     void adopt(int shard, String leaderAddress) throws IOException;
 
-    /** Finishes the requests of its replica, leaves the group of the shard, and deletes the replica. */
+    /**
+     * Drains the requests of this server's replica of a shard, leaves the shard's Raft group, and deletes the replica.
+     */
     void retire(int shard) throws IOException;
 
-    /** Deletes its replica of a shard, if its group has committed that this server is no member. */
+    /**
+     * Deletes this server's replica of a shard, provided that the shard's leader confirms a committed configuration
+     * without this server.
+     */
     void delete(int shard, String leaderAddress) throws IOException;
 
-    /** Removes another server from the group of a shard. */
+    /** Removes another server from the Raft group of a shard. */
     void expel(int shard, String nodeId) throws IOException;
 
-    /** Hands the lead of a shard to another member. */
+    /** Transfers the leadership of a shard to another member. */
     void handOver(int shard, String nodeId) throws IOException;
 
     /**
-     * The transactions that are committed in its replica of a shard, and that another shard has lost.
+     * Returns the IDs of the cross-shard transactions that are committed in this server's replica of a shard, but lost
+     * in another shard.
      *
-     * @param entries how many entries each shard has
+     * @param entries the number of entries in each shard's ledger
      */
     List<String> brokenTransactions(int shard, List<Long> entries) throws IOException;
 
     /**
-     * What its replica of a shard has of the first of some transactions, in their order. The caller asks again for the
-     * rest.
+     * Returns what this server's replica of a shard has of each transaction, in order. The result may cover only a
+     * prefix of the list, and the caller then requests the remainder.
      *
-     * @param entries how many entries each shard has
+     * @param entries the number of entries in each shard's ledger
      */
     List<TransactionRemains> remains(int shard, List<String> transactions, List<Long> entries) throws IOException;
 }

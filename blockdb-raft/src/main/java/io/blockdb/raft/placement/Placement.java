@@ -17,11 +17,12 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * Which members should hold and lead each shard: a pure function of their names.
+ * Computes which members should hold and lead each shard, as a pure function of their node IDs.
  *
- * <p>All members hold shard 0, because it has the principals and its group is the list of the members. For the others,
- * each pair of a shard and a member has a score from a hash. The best pairs are chosen first, as long as the member has
- * room. So few replicas move when a member comes or goes, and the members differ by one replica at most.
+ * <p>All members hold shard 0, because it stores the principals and its Raft group defines the membership. The other
+ * shards use rendezvous hashing with bounded loads: each pair of a shard and a member has a hash score, and the best
+ * pairs are chosen first while the member has capacity. Few replicas therefore move when a member joins or leaves, and
+ * the members' replica counts differ by at most one.
  */
 public final class Placement {
     private final List<String> members;
@@ -30,7 +31,11 @@ public final class Placement {
 
     private record Candidate(int shard, String member, long score) {}
 
-    /** @param names at least one */
+    /**
+     * Computes the placement.
+     *
+     * @param names the members' node IDs; at least one
+     */
     Placement(Collection<String> names, int shards, int replicas) {
         this.members = names.stream().sorted().toList();
         List<Candidate> pairs = new ArrayList<>();
@@ -42,20 +47,20 @@ public final class Placement {
         }
         pairs.sort(Comparator.comparingLong(Candidate::score).reversed());
         int share = replicas * (shards - 1) / members.size();
-        for (int room : List.of(share, share + 1, shards)) {
+        for (int capacity : List.of(share, share + 1, shards)) {
             for (Candidate candidate : pairs) {
                 List<String> chosen = holders.get(candidate.shard);
                 if (!chosen.contains(candidate.member)
-                        && (candidate.shard == 0 || (chosen.size() < replicas && load(candidate.member) < room))) {
+                        && (candidate.shard == 0 || (chosen.size() < replicas && load(candidate.member) < capacity))) {
                     chosen.add(candidate.member);
                 }
             }
         }
-        level();
-        for (int most = 1; leaders.size() < shards; most++) {
+        evenOutLoads();
+        for (int maxPerLeader = 1; leaders.size() < shards; maxPerLeader++) {
             for (int shard = 0; shard < shards; shard++) {
                 if (!leaders.containsKey(shard)) {
-                    lead(shard, most, new HashSet<>());
+                    assignLeader(shard, maxPerLeader, new HashSet<>());
                 }
             }
         }
@@ -80,8 +85,11 @@ public final class Placement {
         return holders.stream().skip(1).filter(each -> each.contains(member)).count();
     }
 
-    /** The last shards may have found no member with room that did not hold them already. */
-    private void level() {
+    /**
+     * Moves replicas from the fullest member to the emptiest, until their counts differ by at most one. The greedy pass
+     * can leave an imbalance, if the only members with capacity already held the last shards.
+     */
+    private void evenOutLoads() {
         for (; ; ) {
             String fullest = Collections.max(members, Comparator.comparingLong(this::load));
             String emptiest = Collections.min(members, Comparator.comparingLong(this::load));
@@ -99,14 +107,18 @@ public final class Placement {
         }
     }
 
-    /** Finds a leader that leads fewer than {@code most} shards, if need be by giving one of its shards to another. */
-    private boolean lead(int shard, int most, Set<String> tried) {
+    /**
+     * Assigns a shard to a leader that then leads at most {@code maxPerLeader} shards, and returns whether that was
+     * possible. If necessary, other shards are reassigned along an augmenting path, as in bipartite matching.
+     */
+    private boolean assignLeader(int shard, int maxPerLeader, Set<String> tried) {
         for (String member : holders.get(shard)) {
             if (tried.add(member)) {
                 List<Integer> led = leaders.keySet().stream()
                         .filter(other -> leader(other).equals(member))
                         .toList();
-                if (led.size() < most || led.stream().anyMatch(other -> lead(other, most, tried))) {
+                if (led.size() < maxPerLeader
+                        || led.stream().anyMatch(other -> assignLeader(other, maxPerLeader, tried))) {
                     leaders.put(shard, member);
                     return true;
                 }

@@ -3,24 +3,24 @@ package io.blockdb.raft.placement;
 import io.blockdb.raft.calls.Voter;
 
 /**
- * A step that brings the shards nearer to their places.
+ * One step towards the target placement of the shards.
  *
- * @param kind what happens
- * @param shard to which shard
- * @param member on which member
- * @param reason why it is needed
- * @param waitsFor why it cannot be made now; empty if it can
+ * @param kind the operation
+ * @param shard the shard that it affects
+ * @param member the member that it affects
+ * @param reason why the move is needed
+ * @param waitsFor why the move cannot be made now; empty if it can
  */
 public record RebalanceMove(Kind kind, int shard, Voter member, String reason, String waitsFor) {
-    /** What a step does. */
+    /** The operation that a move performs. */
     public enum Kind {
-        /** The member copies the shard and joins its group. */
+        /** The member copies the shard, and joins its Raft group. */
         ADD,
-        /** The member leaves the group of the shard. */
+        /** The member is removed from the shard's Raft group. */
         REMOVE,
-        /** The member deletes a copy that belongs to no group. */
+        /** The member deletes a leftover replica that is no longer in the shard's Raft group. */
         DELETE,
-        /** The member takes the lead of the shard. */
+        /** The member becomes the shard's leader. */
         LEAD
     }
 }

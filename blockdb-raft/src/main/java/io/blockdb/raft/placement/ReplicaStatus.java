@@ -4,20 +4,20 @@ import io.blockdb.raft.calls.Voter;
 import java.util.List;
 
 /**
- * What a member says of its replica of a shard.
+ * The status that a server reports for its replica of one shard.
  *
- * @param shard the shard
- * @param nodeId the member
- * @param raftAddress where other members reach it
- * @param problem why the replica takes no requests; empty if it does
- * @param leads whether it leads the shard
- * @param canLead whether it would keep the lead if it got it
- * @param canSign whether it has a key that verifiers can follow
- * @param term its term in Raft
- * @param voters the members of the shard, as this replica knows them, also those that are being replaced
- * @param blocks how many blocks it has
- * @param headHash hash of the newest one in hex; empty if there is none
- * @param openParts how many transactions hold locks in it
+ * @param shard the shard's number
+ * @param nodeId the server's name
+ * @param raftAddress where other members reach the server
+ * @param problem why the replica accepts no requests or is unhealthy; empty if it is healthy
+ * @param leads whether the replica is the shard's leader
+ * @param canLead whether it is fit to be the leader
+ * @param canSign whether it has a signing key that verifiers can trace back to an older key
+ * @param term its current Raft term
+ * @param voters the members in its Raft configuration, including those that are being replaced
+ * @param blocks the number of blocks in its ledger
+ * @param headHash the hash of the newest block in hex; empty if there is none
+ * @param openParts how many prepared cross-shard transactions hold locks in it
  */
 public record ReplicaStatus(
         int shard,
@@ -32,7 +32,7 @@ public record ReplicaStatus(
         long blocks,
         String headHash,
         int openParts) {
-    /** Whether the replica takes requests. */
+    /** Returns whether the replica is healthy and accepts requests. */
     public boolean serves() {
         return problem.isEmpty();
     }

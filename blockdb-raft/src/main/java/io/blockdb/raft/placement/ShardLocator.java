@@ -22,36 +22,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out which servers hold which shards, by asking them. The Raft groups are the only record of that. What is known
- * here may be old; a server that does not hold a shard any more refuses calls for it.
+ * Discovers which servers hold which shards, by polling them. The Raft groups are the only record of shard locations.
+ * The cached locations may be stale, which is safe because a server rejects calls for a shard that it no longer holds.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class ShardLocator {
     private static final Logger LOG = LoggerFactory.getLogger(ShardLocator.class);
-    private static final Duration ANSWER = Duration.ofSeconds(1);
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
 
     private final String ownAddress;
     private final Supplier<List<ReplicaStatus>> local;
     private final Calls calls;
     private final Executor workers;
 
-    /** A busy server may miss one census. */
-    private static final int SILENT_CENSUSES = 2;
+    /** How many polls in a row a server must miss before calls to it are cancelled. A busy server may miss one. */
+    private static final int MISSED_POLLS_MAX = 2;
 
-    /** The last answer of each other server. */
-    private final Map<Voter, List<ReplicaStatus>> answers = new ConcurrentHashMap<>();
+    /** The replicas that each other server has last reported. */
+    private final Map<Voter, List<ReplicaStatus>> lastReports = new ConcurrentHashMap<>();
 
-    /** How many censuses in a row each silent server has missed. */
-    private final Map<Voter, Integer> silent = new ConcurrentHashMap<>();
+    /** For each unreachable server, how many polls in a row it has missed. */
+    private final Map<Voter, Integer> missedPolls = new ConcurrentHashMap<>();
 
-    private final Set<OpenCall> open = ConcurrentHashMap.newKeySet();
+    private final Set<OpenCall> callsInFlight = ConcurrentHashMap.newKeySet();
 
     private record OpenCall(Voter server, int shard, Context.CancellableContext context) {}
 
     private volatile ClusterTopology newest = new ClusterTopology(List.of(), List.of());
 
-    /** @param local the replicas of this server */
+    /**
+     * Creates a locator that has not polled yet.
+     *
+     * @param local supplies the status of this server's replicas
+     */
     public ShardLocator(String ownAddress, Supplier<List<ReplicaStatus>> local, Calls calls, Executor workers) {
         this.ownAddress = ownAddress;
         this.local = local;
@@ -59,23 +63,25 @@ public final class ShardLocator {
         this.workers = workers;
     }
 
-    /** The result of the last {@link #refresh}. */
+    /** Returns the cached result of the last {@link #refresh}. */
     public ClusterTopology newest() {
         return newest;
     }
 
-    /** Asks all servers that any replica names. Takes up to a second. */
+    /**
+     * Polls all servers in any known replica's configuration, and returns the new topology. Blocks for up to a second.
+     */
     public ClusterTopology refresh() {
         List<ReplicaStatus> all = new ArrayList<>(local.get());
-        // An address has one server. Shard 0 comes first, because it has the newest id of each.
+        // Poll each address once. Shard 0 comes first, because its configuration has each server's newest peer ID.
         Map<String, Voter> byAddress = new TreeMap<>();
         Stream.concat(all.stream(), newest.replicas().stream().filter(ReplicaStatus::serves))
                 .flatMap(replica -> replica.voters().stream())
                 .forEach(voter -> byAddress.putIfAbsent(voter.raftAddress(), voter));
         byAddress.remove(ownAddress);
         Set<Voter> others = new LinkedHashSet<>(byAddress.values());
-        answers.keySet().retainAll(others);
-        silent.keySet().retainAll(others);
+        lastReports.keySet().retainAll(others);
+        missedPolls.keySet().retainAll(others);
         others.stream()
                 .map(server -> CompletableFuture.supplyAsync(() -> replicasOf(server), workers))
                 .toList()
@@ -88,68 +94,74 @@ public final class ShardLocator {
     private List<ReplicaStatus> replicasOf(Voter server) {
         try {
             List<ReplicaStatus> replicas =
-                    calls.at(server, Holder.class, 0, ANSWER).replicas();
-            answers.put(server, replicas);
-            silent.remove(server);
+                    calls.at(server, Holder.class, 0, POLL_TIMEOUT).replicas();
+            lastReports.put(server, replicas);
+            missedPolls.remove(server);
             return replicas;
         } catch (IOException e) {
             LOG.debug("{} does not say which shards it holds", server, e);
-            silent.merge(server, 1, Integer::sum);
+            missedPolls.merge(server, 1, Integer::sum);
             return List.of();
         }
     }
 
-    /** The other servers that serve a shard: first those that answer, and of them the leader. */
+    /**
+     * Returns the other servers that serve a shard, in order of preference: the leader if it is reachable, then
+     * reachable followers, then unreachable servers.
+     */
     public List<Voter> holders(int shard) {
-        Deque<Voter> answering = new ArrayDeque<>();
+        Deque<Voter> reachable = new ArrayDeque<>();
         List<Voter> others = new ArrayList<>();
-        answers.forEach((server, replicas) -> {
+        lastReports.forEach((server, replicas) -> {
             for (ReplicaStatus replica : replicas) {
                 if (replica.shard() != shard || !replica.serves()) {
                     continue;
                 }
-                if (silent.containsKey(server)) {
+                if (missedPolls.containsKey(server)) {
                     others.add(server);
                 } else if (replica.leads()) {
-                    answering.addFirst(server);
+                    reachable.addFirst(server);
                 } else {
-                    answering.addLast(server);
+                    reachable.addLast(server);
                 }
             }
         });
-        answering.addAll(others);
-        return List.copyOf(answering);
+        reachable.addAll(others);
+        return List.copyOf(reachable);
     }
 
     /**
-     * A call to a server.
+     * A remote call to one server.
      *
-     * @param <R> its result
+     * @param <R> the result type
      */
     @FunctionalInterface
     public interface Call<R> {
-        /** Makes the call. */
+        /** Makes the call to {@code server}, and returns its result. */
         R on(Voter server) throws IOException;
     }
 
-    /** Makes a call to a holder of a shard. {@link #cancelCallsToUnreachable} may end it, as if its answer was lost. */
+    /**
+     * Makes a call to a server that holds a shard. {@link #cancelCallsToUnreachable} may cancel the call, which then
+     * fails as if its response were lost.
+     */
     public <R> R callWhileReachable(Voter server, int shard, Call<R> call) throws IOException {
         OpenCall running = new OpenCall(server, shard, Context.ROOT.withCancellation());
         Context before = running.context().attach();
-        open.add(running);
+        callsInFlight.add(running);
         try {
             return call.on(server);
         } finally {
-            open.remove(running);
+            callsInFlight.remove(running);
             running.context().detachAndCancel(before, null);
         }
     }
 
-    /** Ends the calls to silent servers for which another holder can answer. */
+    /** Cancels the calls in flight to unreachable servers, if a reachable server also serves the shard. */
     public void cancelCallsToUnreachable() {
-        for (OpenCall call : open) {
-            if (silent.getOrDefault(call.server(), 0) >= SILENT_CENSUSES
-                    && holders(call.shard()).stream().anyMatch(holder -> !silent.containsKey(holder))) {
+        for (OpenCall call : callsInFlight) {
+            if (missedPolls.getOrDefault(call.server(), 0) >= MISSED_POLLS_MAX
+                    && holders(call.shard()).stream().anyMatch(holder -> !missedPolls.containsKey(holder))) {
                 call.context().cancel(null);
             }
         }

@@ -3,24 +3,32 @@ package io.blockdb.raft.placement;
 import java.util.List;
 
 /**
- * What one shard has of a transaction that has lost a part.
+ * What one shard still has of a cross-shard transaction that another shard has lost.
  *
- * @param writes its writes there, as text for people. They name no value, because no erasure would reach it
- * @param losses the shards that lack what this one refers to
+ * @param writes the transaction's writes in this shard, as text for the operator. They omit the values, because no
+ *     erasure would reach the report
+ * @param losses the shards that lack entries to which this shard's record of the transaction refers
  */
 public record TransactionRemains(State state, List<String> writes, List<Loss> losses) {
-    /** How far the transaction has come in the shard. */
+    /** How far two-phase commit has progressed in the shard. */
     public enum State {
-        /** The shard knows nothing of it, or has given its part up. */
+        /** The shard has no record of the transaction, or has aborted it. */
         NONE,
-        /** The part is open. It is written if the home has the commit, and given up otherwise. */
+        /**
+         * The shard has prepared the transaction. It will commit if the home shard has the commit record, and abort
+         * otherwise.
+         */
         PREPARED,
-        /** The part is written. */
+        /** The shard is a participant, and has applied the transaction's writes. */
         WRITTEN,
-        /** The shard is the home, and has the commit. */
+        /** The shard is the transaction's home, and has the commit record. */
         DECIDED
     }
 
-    /** @param writes how many the shard has lost; -1 for the home, because only that knew */
+    /**
+     * A shard that has lost its share of the transaction.
+     *
+     * @param writes how many writes the shard has lost; -1 for the home shard, whose count no other shard records
+     */
     public record Loss(int shard, int writes) {}
 }

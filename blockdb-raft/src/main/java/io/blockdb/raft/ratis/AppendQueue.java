@@ -13,40 +13,45 @@ import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
 import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
- * Passes a leader's entries to Ratis, so that a successful answer names only entries that are on this follower's disk.
+ * Serialises a follower's AppendEntries requests, so that a successful response acknowledges only entries that are
+ * synced to disk.
  *
- * <p>Change "one append at a time": a request waits until the one before has its answer. During a truncation, Ratis
- * takes the cut entries for synced, and would confirm new entries at their indexes unwritten. A request that finds the
- * queue empty stays in the caller's thread.
+ * <p>Change "one append at a time": each request waits for the response to the previous one. During a log truncation,
+ * Ratis still counts the truncated indexes as synced, and would acknowledge new entries at those indexes before writing
+ * them. If the queue is empty and the term is already durable, a request runs on the caller's thread.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class AppendQueue {
     private static final long POLL_MILLIS = 5;
 
     private volatile CompletableFuture<?> last = CompletableFuture.completedFuture(null);
 
-    /** The newest term of a leader that is known to survive a power failure. */
+    /** The highest leader term that this follower is known to have persisted durably. */
     private volatile long durableTerm;
 
-    /** Completes when all requests so far have their answers. */
+    /** Returns a future that completes when all requests queued so far have their responses. */
     CompletableFuture<?> last() {
         return last;
     }
 
-    /** @param workers takes over if the request has to wait */
+    /**
+     * Queues an AppendEntries request, and returns its future response.
+     *
+     * @param workers runs the request if it must wait for an earlier one, or persist a new term
+     */
     CompletableFuture<AppendEntriesReplyProto> add(
             RaftServer.Division division, AppendEntriesRequestProto request, Executor workers) {
-        CompletableFuture<?> answered = new CompletableFuture<>();
-        CompletableFuture<?> before;
+        CompletableFuture<?> responded = new CompletableFuture<>();
+        CompletableFuture<?> previous;
         synchronized (this) {
-            before = last;
-            last = answered;
+            previous = last;
+            last = responded;
         }
-        Executor executor = before.isDone() && request.getLeaderTerm() <= durableTerm ? Runnable::run : workers;
-        return before.thenComposeAsync(unused -> append(division, request), executor)
+        Executor executor = previous.isDone() && request.getLeaderTerm() <= durableTerm ? Runnable::run : workers;
+        return previous.thenComposeAsync(unused -> append(division, request), executor)
                 .thenCompose(reply -> whenSynced(division, request, reply, workers))
-                .whenComplete((reply, failure) -> answered.complete(null));
+                .whenComplete((reply, failure) -> responded.complete(null));
     }
 
     private CompletableFuture<AppendEntriesReplyProto> append(
@@ -64,8 +69,8 @@ final class AppendQueue {
     }
 
     /**
-     * Sends a request without its entries, so that Ratis stores the term and becomes a follower. False if it refuses
-     * the leader.
+     * Passes a request to Ratis as a heartbeat, without its entries, so that Ratis stores the term and becomes a
+     * follower. Returns false if Ratis rejects the sender as leader.
      */
     private static boolean follow(RaftServer.Division division, AppendEntriesRequestProto request) throws IOException {
         AppendEntriesRequestProto heartbeat =
@@ -74,9 +79,10 @@ final class AppendQueue {
     }
 
     /**
-     * Change "no vote during an append": Ratis releases its lock between the check of the term and the append. A vote
-     * in between would ignore entries that the leader then counts. This holds the lock throughout. That needs a
-     * follower, because Ratis lets a leader or candidate wait for threads that take the lock.
+     * Change "no vote during an append": appends while holding the division's lock. Ratis releases that lock between
+     * checking the term and appending, and a vote granted in between would ignore entries that the leader then counts.
+     * The division must first become a follower, because a leader or candidate that steps down waits for threads that
+     * need the lock.
      */
     private static CompletableFuture<AppendEntriesReplyProto> appendInTerm(
             RaftServer.Division division, AppendEntriesRequestProto request) throws IOException {
@@ -87,13 +93,13 @@ final class AppendQueue {
                 }
             }
         } while (follow(division, request));
-        return division.getRaftServer().appendEntriesAsync(request); // Ratis refuses the leader again.
+        return division.getRaftServer().appendEntriesAsync(request); // Ratis rejects the sender again.
     }
 
     /**
-     * Change "members from the log": Ratis forgets the lists of members that stand behind a repeated request, and those
-     * in a request that truncates the log. The follower would go on with an older list, and count a wrong majority as a
-     * candidate or leader.
+     * Change "members from the log": appends, and then reapplies the configuration entries that Ratis has dropped.
+     * Ratis forgets those that follow a repeated request, and those in a request that truncates the log. The follower
+     * would otherwise keep an older configuration, and count the wrong quorum as a candidate or leader.
      */
     private static CompletableFuture<AppendEntriesReplyProto> appendWithMembers(
             RaftServer.Division division, AppendEntriesRequestProto request) throws IOException {
@@ -103,7 +109,7 @@ final class AppendQueue {
                 newest = Math.max(newest, entry.getIndex());
             }
         }
-        CompletableFuture<AppendEntriesReplyProto> answer =
+        CompletableFuture<AppendEntriesReplyProto> response =
                 ((RaftServerAsynchronousProtocol) division).appendEntriesAsync(request);
         long known = division.getRaftConf().getLogEntryIndex();
         for (long index = Math.max(known + 1, request.getEntries(0).getIndex()); index <= newest; index++) {
@@ -115,13 +121,14 @@ final class AppendQueue {
                 Divisions.adoptMembers(division, entry);
             }
         }
-        return answer;
+        return response;
     }
 
     /**
-     * Change "confirm after the sync": Ratis confirms entries at once if its log already has them, as that of a former
-     * leader may. No truncation runs here, so its index of synced entries is right. A member that has meanwhile entered
-     * a later term confirms nothing.
+     * Change "confirm after the sync": delays a successful response until its entries are synced, by polling the flush
+     * index. Ratis immediately acknowledges entries that its log already has, although a former leader's log may have
+     * them unsynced. No truncation runs at this point, so the flush index is reliable. If the term has changed
+     * meanwhile, the response becomes a rejection.
      */
     private static CompletableFuture<AppendEntriesReplyProto> whenSynced(
             RaftServer.Division division,

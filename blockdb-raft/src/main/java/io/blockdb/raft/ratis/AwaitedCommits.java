@@ -7,39 +7,48 @@ import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftPeer;
 
 /**
- * Which commits the clients of a shard's followers wait for. Announcing each commit would double the number of
- * messages.
+ * Tracks, on a shard's leader, which log indexes the clients of each follower are waiting for. Those commits are
+ * announced immediately. Announcing every commit immediately would double the number of messages.
  */
 public final class AwaitedCommits {
     final List<FollowerAppender> appenders = new CopyOnWriteArrayList<>();
 
     /**
-     * What the leader knows of a follower.
+     * The leader's view of one follower.
      *
-     * @param matchIndex the last entry that it has confirmed
-     * @param silenceMillis the time since its last answer
+     * @param matchIndex the index of the last entry that the follower has acknowledged
+     * @param silenceMillis the time since the follower's last response
      */
     public record Follower(RaftPeer peer, long matchIndex, long silenceMillis) {}
 
-    /** Submits the proposals of some followers, which then get the entry and its commit without delay. */
+    /**
+     * Runs {@code submit}, which appends the proposals of the followers with these peer IDs. Those followers then
+     * receive the new entry and its commit without delay.
+     */
     public <T> T whileProposing(List<String> followers, Supplier<T> submit) {
         for (String follower : followers) {
             forEach(follower, appender -> appender.await(appender.getRaftLog().getNextIndex()));
         }
         T submitted = submit.get();
-        // Another entry may have come between.
+        // Register again: another entry may have taken the expected index.
         for (String follower : followers) {
             forEach(follower, appender -> appender.await(appender.getRaftLog().getNextIndex() - 1));
         }
         return submitted;
     }
 
-    /** A follower answers a read once it has applied an entry. */
+    /**
+     * Records that a read at a follower is waiting for the entry at {@code index}, so that the follower learns of its
+     * commit immediately.
+     */
     public void reads(String follower, long index) {
         forEach(follower, appender -> appender.await(index));
     }
 
-    /** An older release does not say who it is, so all followers count then. */
+    /**
+     * Runs an action on the appender of one follower. An empty peer ID selects all followers, because older releases do
+     * not identify themselves.
+     */
     private void forEach(String follower, Consumer<FollowerAppender> action) {
         for (FollowerAppender appender : appenders) {
             if (follower.isEmpty() || follower.equals(appender.getFollowerId().toString())) {
@@ -48,7 +57,7 @@ public final class AwaitedCommits {
         }
     }
 
-    /** The followers while this member leads. */
+    /** Returns the replication state of each follower; empty unless this member is the leader. */
     public List<Follower> followers() {
         return appenders.stream()
                 .map(FollowerAppender::getFollower)

@@ -24,27 +24,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Change "direct appender": the short way to a follower that has confirmed everything that it was sent. It carries the
- * messages of Ratis, but the thread that has something to send sends it, and the threads of the connection handle
- * request and answer.
+ * Change "direct appender": the leader's fast path for AppendEntries to a follower that has acknowledged everything
+ * sent so far. It uses Ratis's messages, but avoids thread handoffs: the thread that has something to send sends it,
+ * and network threads handle the request and the response.
  *
- * <p>This appender knows only success. It changes nothing in Ratis until the follower has confirmed a request. After
- * any other outcome it closes, and the appender of Ratis sends the same entries. That appender also sends all
- * heartbeats and large entries. Only one of the two has entries under way.
+ * <p>The fast path handles only success, and changes no replication index in Ratis until the follower has acknowledged
+ * a request. After any other outcome it closes its stream, and Ratis's own appender sends the same entries. That
+ * appender also sends all heartbeats and large entries. Only one of the two has entries in flight at a time.
  *
- * <p>Threading: any thread. No lock of Ratis but those of the log and the list of members is taken while this one is
- * held.
+ * <p>Threading: thread-safe. While holding this object's monitor, it takes no Ratis locks except those of the log and
+ * the configuration.
  */
 final class DirectAppender {
     private static final Logger LOG = LoggerFactory.getLogger(DirectAppender.class);
 
-    /** More would keep the threads of the connection from other messages. */
+    /**
+     * The maximum size of the entries in one request. Larger requests would keep the network threads from other
+     * messages.
+     */
     private static final int BYTES_MAX = 512 << 10;
 
     private static final int ENTRIES_MAX = 256;
 
-    /** As long as Ratis waits for an answer. */
-    private static final long PATIENCE_MILLIS = 3_000;
+    /** The timeout for a follower's response, which equals that of Ratis. */
+    private static final long RESPONSE_TIMEOUT_MILLIS = 3_000;
 
     private static final long REOPEN_MILLIS = 1_000;
 
@@ -60,11 +63,18 @@ final class DirectAppender {
     @GuardedBy("this")
     private @Nullable Timestamp openedAt;
 
-    /** The appender of Ratis sends the entries up to this index. */
+    /**
+     * The last log index that is left to Ratis's own appender. The fast path is unused until the follower has
+     * acknowledged it.
+     */
     @GuardedBy("this")
-    private long leftUpTo = RaftLog.INVALID_LOG_INDEX;
+    private long fallbackUpToIndex = RaftLog.INVALID_LOG_INDEX;
 
-    /** @param sendable shortens a list to the entries that the follower may get now */
+    /**
+     * Creates the fast path for the follower of {@code appender}.
+     *
+     * @param sendable truncates a list of entries to those that the follower may receive now
+     */
     DirectAppender(LogAppender appender, MemberChannels channels, UnaryOperator<List<LogEntryProto>> sendable) {
         this.appender = appender;
         this.follower = appender.getFollower();
@@ -73,14 +83,16 @@ final class DirectAppender {
         this.sendable = sendable;
     }
 
-    /** One call. Its first request has no entries, so a dead connection delays none. */
+    /**
+     * One streaming gRPC call to the follower. Its first request has no entries, so a dead connection delays no entry.
+     */
     private final class Stream extends ClientCall.Listener<AppendEntriesReplyProto> {
         final ClientCall<AppendEntriesRequestProto, AppendEntriesReplyProto> call =
                 channels.directCall(follower.getPeer(), RaftServerProtocolServiceGrpc.getAppendEntriesMethod());
 
         boolean answered;
 
-        /** When the request was sent that has no answer yet. */
+        /** When the request in flight was sent; null if there is none. */
         @Nullable
         Timestamp sentAt;
 
@@ -89,7 +101,7 @@ final class DirectAppender {
             if (reply.getResult() != AppendResult.SUCCESS) {
                 failed(this, reply.getResult());
             } else if (reply.getServerReply().getCallId()
-                    != RaftCallFilter.NO_ANSWER) { // An older release answers all.
+                    != RaftCallFilter.NO_ANSWER) { // Older releases respond regardless.
                 confirmed(this, reply);
             }
         }
@@ -100,7 +112,7 @@ final class DirectAppender {
         }
     }
 
-    /** Whether the next entries go this way, or some are under way here. */
+    /** Returns whether the fast path has entries in flight, or will send the next ones. */
     synchronized boolean isActive() {
         return stream != null && stream.answered && (stream.sentAt != null || hasConfirmedAll());
     }
@@ -113,22 +125,26 @@ final class DirectAppender {
     @GuardedBy("this")
     private boolean hasConfirmedAll() {
         long match = follower.getMatchIndex();
-        return match >= Math.max(0, leftUpTo) && follower.getNextIndex() == match + 1;
+        return match >= Math.max(0, fallbackUpToIndex) && follower.getNextIndex() == match + 1;
     }
 
-    /** Whether the appender of Ratis may send entries now. This one then waits until those in the log are confirmed. */
+    /**
+     * Returns whether Ratis's own appender may send entries now. If so, the fast path pauses until the follower has
+     * acknowledged all entries that are currently in the log.
+     */
     synchronized boolean fallBackToRatis() {
         long last = log.getNextIndex() - 1;
         if (isActive() || follower.getNextIndex() > last) {
             return false;
         }
-        leftUpTo = last;
+        fallbackUpToIndex = last;
         return true;
     }
 
     /**
-     * Sends one message if none is under way: the entries that the follower lacks, or else only the newest commit,
-     * which needs no answer. Returns the commit that the message names; -1 if none was sent.
+     * Sends one request, unless one is in flight. The request carries the entries that the follower lacks if
+     * {@code withEntries} is set, and otherwise only the commit index, which needs no response. Returns the commit
+     * index that was sent, or -1 if nothing was sent.
      */
     synchronized long send(boolean withEntries) {
         Stream open = stream;
@@ -139,7 +155,7 @@ final class DirectAppender {
             long next = follower.getNextIndex();
             List<LogEntryProto> entries = withEntries ? entriesFrom(next) : List.of();
             if (entries == null) {
-                leftUpTo = next;
+                fallbackUpToIndex = next;
                 return -1;
             }
             return withEntries && entries.isEmpty() ? -1 : send(open, next, entries, withEntries);
@@ -149,7 +165,10 @@ final class DirectAppender {
         }
     }
 
-    /** Null if they are too many for this way, or may have to be read from the disk. */
+    /**
+     * Returns the sendable entries from index {@code next} on, or null if they exceed the fast path's limits or might
+     * have to be read from disk.
+     */
     private @Nullable List<LogEntryProto> entriesFrom(long next) throws RaftLogIOException {
         List<LogEntryProto> entries = new ArrayList<>();
         long end = log.getNextIndex();
@@ -168,19 +187,19 @@ final class DirectAppender {
     }
 
     @GuardedBy("this")
-    private long send(Stream open, long next, List<LogEntryProto> entries, boolean needsAnswer) {
+    private long send(Stream open, long next, List<LogEntryProto> entries, boolean needsResponse) {
         TermIndex previous = appender.getPrevious(next);
         AppendEntriesRequestProto request = previous == null
                 ? null
                 : appender.getLeaderState()
                         .newAppendEntriesRequestProto(
-                                follower, entries, previous, needsAnswer ? next : RaftCallFilter.NO_ANSWER);
-        // The log of a former leader may have changed while it was read.
+                                follower, entries, previous, needsResponse ? next : RaftCallFilter.NO_ANSWER);
+        // If leadership was lost, the log may have changed while it was being read.
         if (request == null || !appender.isRunning()) {
             close("the log is purged, or the term is over");
             return -1;
         }
-        if (needsAnswer) {
+        if (needsResponse) {
             open.sentAt = Timestamp.currentTime();
         }
         follower.updateLastRpcSendTime(false);
@@ -221,11 +240,12 @@ final class DirectAppender {
     }
 
     /**
-     * Opens the stream when it can be used, and closes it if an answer is late. Called with each heartbeat at least.
+     * Opens the stream once the follower is up to date, and closes it if a response is overdue. Called at least once
+     * per heartbeat.
      */
     synchronized void tick() {
         Timestamp sentAt = stream == null ? null : stream.sentAt;
-        if (sentAt != null && sentAt.elapsedTimeMs() > PATIENCE_MILLIS) {
+        if (sentAt != null && sentAt.elapsedTimeMs() > RESPONSE_TIMEOUT_MILLIS) {
             close("no answer");
         } else if (stream == null
                 && (openedAt == null || openedAt.elapsedTimeMs() > REOPEN_MILLIS)
@@ -243,7 +263,10 @@ final class DirectAppender {
         }
     }
 
-    /** Ends the call without an error, because the follower would take that for the end of the leader's process. */
+    /**
+     * Closes the stream gracefully, because a follower treats a cancelled call as a sign that the leader's process has
+     * died.
+     */
     synchronized void close(Object reason) {
         Stream open = stream;
         stream = null;

@@ -24,28 +24,36 @@ import org.apache.ratis.util.IOUtils;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.ProtoUtils;
 
-/** Calls that Ratis keeps to itself. A division is a server's part of one group. */
+/**
+ * Operations on a division that Ratis does not expose. A division is Ratis's server for one Raft group on one machine.
+ */
 public final class Divisions {
     private Divisions() {}
 
-    /** Change "direct proposal": the server would hand the request to another thread and wait for it. */
+    /**
+     * Change "direct proposal": submits a client request directly to the division. {@code RaftServer} would hand the
+     * request to another thread and wait for it.
+     */
     public static CompletableFuture<RaftClientReply> submit(RaftServer.Division division, RaftClientRequest request)
             throws IOException {
         return ((RaftClientAsynchronousProtocol) division).submitClientRequestAsync(request);
     }
 
-    /** Change "new connections": Ratis does not test its connections, so it would wait until the kernel gives up. */
+    /**
+     * Change "new connections": makes Ratis replace its connections to a member. Ratis does not probe its connections,
+     * so it would use a dead one until TCP times out.
+     */
     public static void reconnect(RaftServer server, RaftPeerId member) {
         server.getServerRpc().handleException(member, new IOException("the connection may be dead"), true);
     }
 
     /**
-     * Change "vote of a new member": Ratis lets a new member vote only after a leader has told it that it was added. If
-     * the leader is lost before, the next election may need that vote. A candidate asks only members, so its request
-     * says the same.
+     * Change "vote of a new member": finishes starting a new member when a vote request arrives, so that it can vote.
+     * Ratis waits until a leader has confirmed the member's addition, but if that leader fails first, the next election
+     * may need the vote. Candidates contact only members, so the request is an equivalent confirmation.
      */
     static void startVoting(RaftServer.Division division) {
-        synchronized (division) { // Ratis holds this lock when a leader's message ends the start.
+        synchronized (division) { // Ratis holds this lock when a leader's message completes the start.
             try {
                 if (division.getInfo().getLifeCycleState() == LifeCycle.State.STARTING) {
                     Reflection.call(division, "startAsPeer", RaftPeerRole.FOLLOWER);
@@ -56,18 +64,23 @@ public final class Divisions {
         }
     }
 
-    /** Tells Ratis of a list of members in its log. The caller holds the lock of the division. */
+    /** Makes Ratis adopt a configuration entry that is in its log. The caller must hold the division's lock. */
     static void adoptMembers(RaftServer.Division division, LogEntryProto entry) throws IOException {
         Reflection.call(Reflection.call(division, "getState"), "setRaftConf", entry);
     }
 
-    /** Whether a server is a member. During a change, only the new list counts. */
+    /** Returns whether a server is a voter in a configuration. In a joint configuration, only the new voters count. */
     static boolean lists(RaftConfiguration members, RaftPeerId server) {
         return members.getCurrentPeers().stream()
                 .anyMatch(member -> member.getId().equals(server));
     }
 
-    /** The members, if this one leads, has committed an entry of its term, and has no change under way. */
+    /**
+     * Returns the voters of the leader's committed configuration.
+     *
+     * @throws IOException unless this division is the leader, has committed an entry of its term, and has no
+     *     configuration change in progress
+     */
     public static Collection<RaftPeer> committedMembers(RaftServer.Division division) throws IOException {
         synchronized (division) {
             if (!division.getInfo().isLeaderReady()) {
@@ -84,10 +97,11 @@ public final class Divisions {
     }
 
     /**
-     * Change "list with the same ids": Ratis compares only the ids of two lists. It would skip a change of anything
-     * else, and would not notice that another leader has made one. Returns when the change has ended.
+     * Change "list with the same ids": changes the configuration with compare-and-set semantics, and blocks until the
+     * change has ended. Ratis compares configurations only by peer ID. It would skip a change of any other field, and
+     * would not notice that another leader has made one.
      *
-     * @param expected whether the {@link #committedMembers} are still those from which the request was made
+     * @param expected tests whether the {@link #committedMembers} are still those on which the request was based
      */
     public static RaftClientReply changeMembers(
             RaftServer.Division division, Predicate<Collection<RaftPeer>> expected, SetConfigurationRequest request)
@@ -113,21 +127,24 @@ public final class Divisions {
     }
 
     /**
-     * Change "end of a failed handover": Ratis keeps one that fails at once, and refuses all writes until the next
-     * election.
+     * Change "end of a failed handover": clears a pending leadership transfer. Ratis keeps a transfer that fails
+     * immediately, and rejects all writes until the next election.
      */
     public static void endTransfer(RaftServer.Division division) throws IOException {
         Reflection.call(division, "onGroupLeaderElected");
     }
 
-    /** Change "early election": makes a follower a candidate now, with the request by which a leader hands over. */
+    /**
+     * Change "early election": makes this follower a candidate immediately, by passing it the StartLeaderElection
+     * request (TimeoutNow in Raft) that a leadership transfer uses.
+     */
     public static void campaign(RaftServer.Division division, RaftPeerId formerLeader) throws IOException {
         division.getRaftServer().startLeaderElection(electionRequest(division, formerLeader, division.getId()));
     }
 
     /**
-     * Change "nomination": asks a follower to become a candidate now. The handover of Ratis would wait for the leader's
-     * own disk. Returns false if the follower refuses, as it does while it lacks entries.
+     * Change "nomination": asks a follower to start an election immediately. Ratis's leadership transfer would wait for
+     * the leader's own disk. Returns false if the follower rejects the request, as it does while it lacks entries.
      */
     public static boolean nominate(RaftServer.Division division, RaftPeerId follower) throws IOException {
         return division.getRaftServer()

@@ -15,7 +15,10 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.jspecify.annotations.Nullable;
 
-/** A state machine that makes the syncs which Ratis leaves out. Each start of a group has a new one. */
+/**
+ * A base class for state machines that performs the fsyncs that Ratis omits. Each start of a Raft group creates a new
+ * instance.
+ */
 public class DurableStateMachine extends BaseStateMachine {
     static final String MEMBERS = "current/raft-meta.conf";
 
@@ -27,7 +30,9 @@ public class DurableStateMachine extends BaseStateMachine {
     private volatile @Nullable Path directory;
     private volatile RaftServer.@Nullable Division division;
 
-    /** Only the thread that writes the log uses this. */
+    /**
+     * The output stream of the last log segment whose directory entry was synced. Confined to the log writer thread.
+     */
     private @Nullable Object syncedFile;
 
     @GuardedBy("writeBufferLock")
@@ -46,9 +51,9 @@ public class DurableStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Change "durable file": Ratis syncs neither the name of a new file of the log, nor the truncation before it. A
-     * power failure could take the file with all its entries. Ratis calls this before each sync of the log, and waits
-     * for it.
+     * Change "durable file": on the first flush of a new log segment, syncs the log directory and the previous segment.
+     * Ratis syncs neither the new segment's directory entry nor the truncation before it, so a power failure could lose
+     * the whole segment. Ratis calls this method before each fsync of the log, and waits for it.
      */
     @Override
     public CompletableFuture<Void> flush(long index) {
@@ -57,7 +62,8 @@ public class DurableStateMachine extends BaseStateMachine {
             if (!file.equals(syncedFile)) {
                 Path log = Objects.requireNonNull(directory);
                 LogSegments.syncClosed(log);
-                // Each term begins a file. A member that is alone has sent no message that would have stored its vote.
+                // Each term starts a new segment. A sole member sends no message that would have synced its vote, so
+                // sync it here.
                 vote.updateCopy(log);
                 syncedFile = file;
             }
@@ -67,7 +73,10 @@ public class DurableStateMachine extends BaseStateMachine {
         }
     }
 
-    /** Must be called before an entry of about this many bytes is appended to the log ({@link LogWriteBuffer}). */
+    /**
+     * Enables the growing write buffer ({@link LogWriteBuffer}) if an entry of about this size might not fit. Must be
+     * called before the entry is appended to the log.
+     */
     protected final void prepareAppend(int bytes) throws IOException {
         RaftServer.Division known = bytes > LogWriteBuffer.ALWAYS_FITS_BYTES ? division() : null;
         if (known != null) {
@@ -86,9 +95,9 @@ public class DurableStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Change "members after a failed write": if Ratis cannot write its file of members, it only logs that. The file is
-     * then empty or outdated, and only the log names the members. So this must precede a purge of the log up to
-     * {@code index}.
+     * Change "members after a failed write": durably rewrites Ratis's configuration file. Must precede a purge of the
+     * log up to {@code index}. Ratis only logs a failure to write that file, which leaves it empty or outdated, and the
+     * log as the only record of the configuration.
      */
     protected final void storeMembers(long index) throws IOException {
         RaftServer.Division known = division();
@@ -96,15 +105,16 @@ public class DurableStateMachine extends BaseStateMachine {
             throw new IOException("this member is leaving its group");
         }
         RaftConfiguration members = known.getRaftConf();
-        long named = members.getLogEntryIndex();
-        if (named >= 0 && named <= index) {
+        long configurationIndex = members.getLogEntryIndex();
+        if (configurationIndex >= 0 && configurationIndex <= index) {
             DurableFile.replace(
                     Objects.requireNonNull(directory).resolve(MEMBERS),
-                    LogProtoUtils.toLogEntryProto(members, null, named).toByteArray());
+                    LogProtoUtils.toLogEntryProto(members, null, configurationIndex)
+                            .toByteArray());
         }
     }
 
-    /** Null if the member began to leave its group before the first call. */
+    /** Returns this state machine's division, or null if the member began to leave its group before the first call. */
     private RaftServer.@Nullable Division division() throws IOException {
         try {
             if (division == null) {

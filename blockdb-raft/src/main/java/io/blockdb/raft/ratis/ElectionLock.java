@@ -10,18 +10,19 @@ import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Change "election under the lock": an election of Ratis locks an adapter of the server, and all other threads lock the
- * server itself. So a candidate could vote for itself while it granted the same vote to another. Both threads then
- * wrote the file of term and vote at once, and after a restart the member could vote again. This class stands between
- * an election and its adapter.
+ * Change "election under the lock": a proxy that makes Ratis's {@code LeaderElection} hold the division's lock when it
+ * changes the term, vote or role. The election locks only an adapter of the division, while all other threads lock the
+ * division itself. A candidate could therefore vote for itself while granting the same term's vote to another. Both
+ * threads would write the vote file at once, and after a restart the member could vote again.
  */
 record ElectionLock(RaftServer.Division division, Object election, Object adapter) implements InvocationHandler {
-    /** The methods of the adapter that change term, vote or role. */
-    private static final Set<String> CHANGES = Set.of("initElection", "changeToLeader", "rejected");
+    /** The names of the adapter's methods that change the term, vote or role. */
+    private static final Set<String> MUTATING_METHODS = Set.of("initElection", "changeToLeader", "rejected");
 
     /**
-     * Must precede each request for a vote or pre-vote. That is early enough: an election raises the term only after a
-     * pre-vote, or at its start, where Ratis holds the lock.
+     * Installs the proxy in the division's running election, if it is not there yet. Must precede each outgoing vote or
+     * pre-vote request. That is early enough, because an election increments the term only after a pre-vote, or at its
+     * start, where Ratis holds the division's lock.
      */
     static void install(RaftServer.Division division) throws IOException {
         Object election =
@@ -41,12 +42,12 @@ record ElectionLock(RaftServer.Division division, Object election, Object adapte
     @Override
     public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
         method.setAccessible(true);
-        if (!CHANGES.contains(method.getName())) {
+        if (!MUTATING_METHODS.contains(method.getName())) {
             return PatchedRpc.call(adapter, method, arguments);
         }
         synchronized (division) {
             if (!(boolean) Reflection.call(election, "shouldRun")) {
-                // Ratis ignores the failure of an election that it has ended.
+                // Ratis ignores an exception from an election that it has already stopped.
                 throw new IllegalStateException("the election has ended while it waited for the lock");
             }
             return PatchedRpc.call(adapter, method, arguments);

@@ -27,40 +27,47 @@ import org.apache.ratis.util.DataQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The appender of Ratis for one follower, with changes. Each has its name in {@code docs/internals/decisions/ratis.md}.
+ * The leader's log appender for one follower: Ratis's {@code GrpcLogAppender}, with patches for safety, liveness and
+ * speed. {@code docs/internals/decisions/ratis.md} lists each patch by name.
  *
- * <p>Threading: Ratis gives it a sending thread. Any thread may notify it.
+ * <p>Threading: Ratis runs each appender on its own sender thread. Any thread may notify the appender.
  */
 final class FollowerAppender extends GrpcLogAppender {
 
-    private static final long ANNOUNCE_MILLIS = 20;
-    private static final long SPARE_MILLIS = 10;
-    private static final long REPEAT_NANOS = TimeUnit.SECONDS.toNanos(2);
-    private static final long FETCHING_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long COMMIT_ANNOUNCE_MILLIS = 20;
+    private static final long SPARE_DELAY_MILLIS = 10;
+    private static final long RESEND_AFTER_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long FETCH_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final LatchedSignal signal = new LatchedSignal();
     private final AwaitedCommits awaitedCommits;
     private final DirectAppender directAppender;
 
-    /** Whether the follower was last asked to fetch blocks. Only the sending thread uses it. */
+    /**
+     * Whether the last check found that the follower must fetch blocks instead of log entries. Confined to the sender
+     * thread.
+     */
     private boolean fetching;
 
-    /** When no answer was last found missing. Only the sending thread uses it. */
-    private long answeredAt = System.nanoTime();
+    /**
+     * The last {@code System.nanoTime()} at which no acknowledgement was missing, or an entry was resent. Confined to
+     * the sender thread.
+     */
+    private long lastProgressNanos = System.nanoTime();
 
-    /** Whether all entries of this round's request were held back. Only the sending thread uses it. */
+    /** Whether {@link #sendable} withheld all entries of the last request. Confined to the sender thread. */
     private boolean heldBack;
 
     private final long heartbeatMillis;
 
-    /** The newest commit that was announced to the follower. */
-    private final AtomicLong announced = new AtomicLong(-1);
+    /** The highest commit index that was sent to the follower; -1 if none was. */
+    private final AtomicLong announcedCommitIndex = new AtomicLong(-1);
 
-    /** The newest entry whose commit a client of the follower waits for. */
-    private final AtomicLong awaited = new AtomicLong(-1);
+    /** The highest log index whose commit a client of the follower is waiting for; -1 if there is none. */
+    private final AtomicLong awaitedIndex = new AtomicLong(-1);
 
-    /** Whether the sending thread may sleep until the next heartbeat. */
-    private volatile boolean resting;
+    /** Whether the sender thread may be sleeping until the next heartbeat, so that new work must wake it. */
+    private volatile boolean idle;
 
     FollowerAppender(
             RaftServer.Division server,
@@ -77,14 +84,14 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     void await(long index) {
-        if (awaited.getAndAccumulate(index, Math::max) < index
+        if (awaitedIndex.getAndAccumulate(index, Math::max) < index
                 && index < getRaftLog().getNextIndex()) {
             notifyLogAppender();
         }
     }
 
     private boolean isAwaited() {
-        return awaited.get() > announced.get();
+        return awaitedIndex.get() > announcedCommitIndex.get();
     }
 
     private long silenceMillis() {
@@ -92,25 +99,26 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "commit announcement": whether a message without entries should name the newest commit now. Ratis waits
-     * for the next entry or heartbeat. This waits about 20 ms, or not at all if a client of the follower needs the
-     * commit.
+     * Change "commit announcement": returns whether an empty request should now carry the commit index to the follower.
+     * Ratis would wait for the next entry or heartbeat. This appender waits about 20 ms, or not at all if a client of
+     * the follower is waiting for the commit.
      */
-    private boolean owesCommit() {
+    private boolean isCommitAnnouncementDue() {
         long committed =
                 Math.min(getRaftLog().getLastCommittedIndex(), getFollower().getMatchIndex());
-        return committed > announced.get()
-                && ((isAwaited() && committed >= awaited.get()) || silenceMillis() >= ANNOUNCE_MILLIS)
+        return committed > announcedCommitIndex.get()
+                && ((isAwaited() && committed >= awaitedIndex.get()) || silenceMillis() >= COMMIT_ANNOUNCE_MILLIS)
                 && committed > getFollower().getCommitIndex()
                 && !hasPendingDataRequests();
     }
 
     /**
-     * Change "spare follower": whether new entries may wait for 10 ms, because enough other followers get them. The
-     * follower then syncs once for many. A wrong answer only delays a commit.
+     * Change "spare follower": returns whether new entries for this follower may be delayed by up to 10 ms, because
+     * enough other followers receive them for a quorum. The follower then syncs once for many entries. A wrong result
+     * only delays a commit.
      */
     private boolean isSpare() {
-        if (awaited.get() > getFollower().getMatchIndex() || silenceMillis() >= SPARE_MILLIS) {
+        if (awaitedIndex.get() > getFollower().getMatchIndex() || silenceMillis() >= SPARE_DELAY_MILLIS) {
             return false;
         }
         int others = 0;
@@ -118,30 +126,33 @@ final class FollowerAppender extends GrpcLogAppender {
         for (FollowerAppender other : awaitedCommits.appenders) {
             if (other != this) {
                 others++;
-                before += other.goesBefore(getFollower()) ? 1 : 0;
+                before += other.isPreferredTo(getFollower()) ? 1 : 0;
             }
         }
         return before > others / 2;
     }
 
-    /** Whether this follower gets entries anyway, has confirmed more than another one, or has done so sooner. */
-    private boolean goesBefore(FollowerInfo other) {
+    /**
+     * Returns whether this follower gets new entries in preference to {@code other}: it has a higher match index, has
+     * the same and responded earlier, or has a client waiting for a commit.
+     */
+    private boolean isPreferredTo(FollowerInfo other) {
         FollowerInfo own = getFollower();
         long lead = own.getMatchIndex() - other.getMatchIndex();
         return lead > 0
                 || (lead == 0 && own.getLastRpcResponseTime().compareTo(other.getLastRpcResponseTime()) < 0)
-                || awaited.get() > getRaftLog().getLastCommittedIndex();
+                || awaitedIndex.get() > getRaftLog().getLastCommittedIndex();
     }
 
-    /** Whether a change is under way that removes the follower. */
+    /** Returns whether the configuration is a joint one that removes this follower. */
     private boolean isLeaving(RaftConfiguration members) {
         return !members.getPreviousPeers().isEmpty() && !Divisions.lists(members, getFollowerId());
     }
 
     /**
-     * Change "leaving member last": a follower that is being removed gets an entry only after a majority of the
-     * remaining members has synced it. Ratis does not let it become a candidate. With the longest log, it would also
-     * refuse its vote to all others.
+     * Change "leaving member last": returns whether to withhold an entry from a follower that is being removed, until a
+     * majority of the remaining members has synced it. Ratis does not let that follower become a candidate. If it had
+     * the longest log, it would also deny its vote to every other candidate.
      */
     private boolean holdsBack(RaftConfiguration members, long index) {
         if (!isLeaving(members)) {
@@ -155,7 +166,8 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * The first of some entries, up to one that is held back. Ratis appends a list of members a moment before it uses
+     * Returns the prefix of {@code entries} that the follower may receive now. The prefix also ends before a
+     * configuration entry that the leader has not adopted yet, because Ratis appends such an entry just before adopting
      * it.
      */
     private List<LogEntryProto> sendable(List<LogEntryProto> entries) {
@@ -170,11 +182,11 @@ final class FollowerAppender extends GrpcLogAppender {
         return entries;
     }
 
-    /** Sends what is due through the direct appender, if that is free. */
+    /** Sends any due entries or commit index through the fast path, unless that is closed or busy. */
     private void useDirectAppender() {
         boolean entries = super.hasAppendEntries() && !isSpare();
-        if (entries || owesCommit()) {
-            announced.accumulateAndGet(directAppender.send(entries), Math::max);
+        if (entries || isCommitAnnouncementDue()) {
+            announcedCommitIndex.accumulateAndGet(directAppender.send(entries), Math::max);
         }
     }
 
@@ -184,8 +196,8 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "sleep without a call": Ratis also says yes while it has no call to the follower. With nothing to send it
-     * opens none, and never sleeps.
+     * Change "sleep without a call": returns true only if entries or a heartbeat are due. Ratis also returns true while
+     * it has no open call to the follower. With nothing to send it opens none, so its sender thread would spin.
      */
     @Override
     public boolean shouldSendAppendEntries() {
@@ -198,21 +210,23 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "no lead during a truncation": until a truncation ends, Ratis takes the cut entries for synced, and would
-     * count this leader's own copy of new ones. Nothing is committed while no follower gets entries.
+     * Change "no lead during a truncation": waits until the appends that this leader received as a follower have
+     * finished. During a truncation, Ratis still counts the truncated indexes as synced, and would count the leader's
+     * unsynced copy of new entries towards a quorum. Nothing is committed while no follower receives entries.
      */
     private void awaitOwnLog() {
         CompletableFuture<?> appended =
                 DurableStateMachine.of(getServer()).appends.last();
         while (!appended.isDone() && isRunning()) {
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(SPARE_MILLIS));
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(SPARE_DELAY_MILLIS));
         }
     }
 
     /**
-     * Change "no appender for a removed member": a leader that is elected during a removal ends it with its first
-     * entry, but keeps this appender. It would go on sending entries to the removed server, and an attempt to add that
-     * server again would block all further changes.
+     * Change "no appender for a removed member": returns whether the follower is neither in the configuration nor being
+     * added. A leader that is elected during a removal completes the removal with its first entry, but keeps this
+     * appender. The appender would keep replicating to the removed server, and re-adding that server would block all
+     * further configuration changes.
      */
     private boolean isRemoved() {
         return !getLeaderState().isFollowerBootstrapping(getFollower())
@@ -222,7 +236,7 @@ final class FollowerAppender extends GrpcLogAppender {
     @Override
     public void run() throws IOException {
         if (isRemoved()) {
-            getLeaderState().restart(this); // Starts a new appender only for a member.
+            getLeaderState().restart(this); // Stops this appender; only a member gets a new one.
             return;
         }
         awaitOwnLog();
@@ -240,35 +254,39 @@ final class FollowerAppender extends GrpcLogAppender {
         return signal;
     }
 
-    /** Ratis calls this several times for each entry. Waking the thread each time would cost more than sending. */
+    /**
+     * Sends through the fast path, and wakes the sender thread only if it has work. Ratis calls this method several
+     * times per entry, and a wake-up each time would cost more than sending.
+     */
     @Override
     public void notifyLogAppender() {
         if (hasPendingDataRequests() || !isRunning()) {
             return;
         }
         useDirectAppender();
-        if ((resting && isBehind()) || shouldSendAppendEntries()) {
-            resting = false;
+        if ((idle && isBehind()) || shouldSendAppendEntries()) {
+            idle = false;
             signal.signal();
         }
     }
 
     /**
-     * Whether something becomes due soon: entries that the direct appender holds back, or the announcement of a commit.
+     * Returns whether the sender thread will soon have work: entries that the fast path has delayed, or a commit index
+     * to announce.
      */
     private boolean isBehind() {
         long next = directAppender.isActive()
                 ? getRaftLog().getNextIndex()
                 : getFollower().getNextIndex();
-        return announced.get() < next - 1;
+        return announcedCommitIndex.get() < next - 1;
     }
 
     /**
-     * Change "repeat after a lost answer": sends the last entry again if its commit waits for an answer that Ratis no
-     * longer expects. Ratis waits for the answer to the next entry, but a new leader takes none until its first one is
-     * committed.
+     * Change "repeat after a lost answer": resends the last entry if its commit has waited two seconds for a response
+     * that Ratis no longer expects. Ratis relies on the response to the next entry, but a new leader accepts no further
+     * entry until its first one is committed.
      */
-    private void repeatUnanswered() {
+    private void resendUnacknowledged() {
         long sent = getFollower().getNextIndex() - 1;
         boolean missing =
                 sent > Math.max(getFollower().getMatchIndex(), getRaftLog().getLastCommittedIndex())
@@ -276,40 +294,47 @@ final class FollowerAppender extends GrpcLogAppender {
                         && !super.hasAppendEntries();
         long now = System.nanoTime();
         if (!missing) {
-            answeredAt = now;
-        } else if (now - answeredAt > REPEAT_NANOS) {
-            answeredAt = now;
+            lastProgressNanos = now;
+        } else if (now - lastProgressNanos > RESEND_AFTER_NANOS) {
+            lastProgressNanos = now;
             getFollower().setNextIndex(sent);
         }
     }
 
-    /** The sending thread calls this before each sleep. */
+    /**
+     * Does the periodic work of this appender, and returns how many milliseconds the sender thread may sleep. That
+     * thread calls this method before each sleep.
+     */
     @Override
     public long getWaitTimeMs() {
-        repeatUnanswered();
+        resendUnacknowledged();
         directAppender.tick();
         useDirectAppender();
-        long wait = heldBack ? SPARE_MILLIS : super.getWaitTimeMs();
+        long wait = heldBack ? SPARE_DELAY_MILLIS : super.getWaitTimeMs();
         heldBack = false;
-        resting = true;
+        idle = true;
         if (!isBehind()) {
             return wait;
         }
-        resting = false;
-        return Math.min(wait, SPARE_MILLIS);
+        idle = false;
+        return Math.min(wait, SPARE_DELAY_MILLIS);
     }
 
     /**
-     * Change "pause while fetching": Ratis asks a follower that fetches blocks without a pause whether it is done.
+     * Returns the log position for an InstallSnapshot notification if the follower must fetch blocks, and otherwise
+     * null.
      *
-     * <p>Change "fetch at the log's start": a follower whose log ends just before the leader's begins fetches blocks.
-     * Ratis cannot send it the first entry, because it has forgotten the term of the one before.
+     * <p>Change "pause while fetching": sleeps 50 ms between notifications. Ratis would poll a follower that is
+     * fetching blocks in a tight loop.
+     *
+     * <p>Change "fetch at the log's start": a follower whose log ends just before the leader's first entry must also
+     * fetch blocks. Ratis cannot send that entry, because it no longer has the term of the previous one.
      */
     @Override
     public @Nullable TermIndex shouldNotifyToInstallSnapshot() {
         TermIndex first = super.shouldNotifyToInstallSnapshot();
         if (first != null && fetching) {
-            LockSupport.parkNanos(FETCHING_NANOS);
+            LockSupport.parkNanos(FETCH_POLL_NANOS);
         }
         fetching = first != null;
         boolean lacksPrevious = first != null
@@ -319,10 +344,13 @@ final class FollowerAppender extends GrpcLogAppender {
         return first != null && lacksPrevious ? TermIndex.valueOf(first.getTerm(), first.getIndex() + 1) : first;
     }
 
-    /** Change "heartbeat interval": Ratis derives it from the election timeout, and has no setting. */
+    /**
+     * Change "heartbeat interval": returns the milliseconds until the next heartbeat is due, using the configured
+     * interval. Ratis derives the interval from the election timeout, and has no setting for it.
+     */
     @Override
     public long getHeartbeatWaitTimeMs() {
-        if (owesCommit() && !super.hasAppendEntries() && !directAppender.isActive()) {
+        if (isCommitAnnouncementDue() && !super.hasAppendEntries() && !directAppender.isActive()) {
             return 0;
         }
         long silence = Math.min(
@@ -332,20 +360,25 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "resend lost entries": Ratis sends what follows the confirmed entries, and a follower that has lost some
-     * refuses that for ever.
+     * Change "resend lost entries": lets the next index fall to or below the match index, if the follower requests
+     * that. Ratis would always resume after the acknowledged entries, and a follower that has lost some of them would
+     * reject that forever.
      */
     @Override
-    protected long getNextIndexForInconsistency(long refused, long wanted) {
-        return wanted <= getFollower().getMatchIndex() && wanted != refused
-                ? wanted
-                : super.getNextIndexForInconsistency(refused, wanted);
+    protected long getNextIndexForInconsistency(long rejectedIndex, long requestedIndex) {
+        return requestedIndex <= getFollower().getMatchIndex() && requestedIndex != rejectedIndex
+                ? requestedIndex
+                : super.getNextIndexForInconsistency(rejectedIndex, requestedIndex);
     }
 
     /**
-     * Change "prompt admission": if a new member lacks no entry, Ratis notices that only after an election timeout.
+     * Builds the next AppendEntries request, or returns null if there is nothing to send.
      *
-     * <p>Change "heartbeats when due": Ratis sends a busy follower a heartbeat for each new entry, which slows it down.
+     * <p>Change "prompt admission": makes the leader check a new member's progress on each call. If the member lacks no
+     * entry, Ratis would notice that only after an election timeout.
+     *
+     * <p>Change "heartbeats when due": suppresses heartbeats that are not due. Ratis would send a busy follower one for
+     * each new entry, which slows the follower down.
      */
     @Override
     public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean heartbeat)
@@ -372,14 +405,15 @@ final class FollowerAppender extends GrpcLogAppender {
             }
         }
         if (request != null && (request.getEntriesCount() > 0 || request.hasPreviousLog())) {
-            announced.accumulateAndGet(request.getLeaderCommit(), Math::max);
+            announcedCommitIndex.accumulateAndGet(request.getLeaderCommit(), Math::max);
         }
         return request;
     }
 
     /**
-     * Change "short requests": collects the entries of one request. Ratis fills it up to the size of the longest entry.
-     * A member that catches up would then receive 24 MB for each shard at once.
+     * Change "short requests": collects the entries of one AppendEntries request, up to a smaller byte limit. Ratis
+     * fills a request up to the maximum entry size, so a member that is catching up would receive 24 MB per shard at
+     * once.
      */
     private static final class RequestEntries extends DataQueue<EntryWithData> {
         private final long bytesMax;
@@ -399,7 +433,10 @@ final class FollowerAppender extends GrpcLogAppender {
         }
     }
 
-    /** Change "kept signal": Ratis misses a signal that comes just before its thread sleeps. */
+    /**
+     * Change "kept signal": a wake-up signal that stays set until it is consumed. Ratis's own signal is lost if it
+     * arrives just before the sender thread sleeps.
+     */
     private static final class LatchedSignal extends AwaitForSignal {
 
         private final BlockingQueue<Boolean> signals = new ArrayBlockingQueue<>(1);

@@ -12,14 +12,15 @@ import org.apache.ratis.util.AutoCloseableLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Change "trimmed cache": Ratis evicts cached files only when it begins a file or misses an entry, and a leader spares
- * the file of its last applied entry. An idle log would thus keep two files, each of which can hold an entry of 24 MB.
- * Ratis also counts only the serialised bytes, which for short entries are a third of their heap.
+ * Change "trimmed cache": measures and trims Ratis's cache of log entries. Ratis evicts cached segments only when it
+ * starts a segment or has a cache miss, and a leader keeps the segment of its last applied entry. An idle log would
+ * therefore keep two segments, each of which can hold an entry of 24 MB. Ratis also counts only serialised bytes, which
+ * for short entries are a third of their heap usage.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class LogCache {
-    /** The heap of a cached entry besides its serialised bytes. */
+    /** The heap usage of a cached entry, in addition to its serialised bytes. */
     private static final int ENTRY_OVERHEAD_BYTES = 300;
 
     private static final Method OPEN_SEGMENT = Reflection.method(SegmentedRaftLogCache.class, "getOpenSegment");
@@ -38,22 +39,25 @@ public final class LogCache {
         this.cache = Reflection.get(log, "cache");
     }
 
-    /** Approximate heap of the cached entries, in bytes. */
+    /** Returns the approximate heap usage of the cached entries, in bytes. */
     public long bytes() {
         return heapOf(openSegment())
                 + closedSegments().stream().mapToLong(LogCache::heapOf).sum();
     }
 
-    /** Whether a long entry has made the open file exceed the whole limit. The next entry then begins another file. */
+    /**
+     * Returns whether a large entry has made the open segment alone exceed the cache limit. The next entry then starts
+     * a new segment.
+     */
     public boolean isOpenFileOversized(LogMemory limits) {
         Object open = openSegment();
         return open != null && number(CACHED_BYTES, open) > limits.cacheBytes();
     }
 
     /**
-     * Evicts the oldest files until the cache fits its limit. It spares those that are not yet applied or not yet
-     * closed on the disk. It also spares one that a follower needs next, unless a long entry has made it oversized: a
-     * follower that hangs would keep one such file in memory for each shard.
+     * Evicts the oldest segments until the cache fits its limit. Keeps segments that are not yet applied or not yet
+     * closed on disk. Also keeps a segment that a follower needs next, unless a large entry has made it oversized: a
+     * hung follower would pin one such segment for each shard.
      */
     public void trim(LogMemory limits) {
         long excess = bytes() - limits.cacheBytes();
@@ -90,7 +94,7 @@ public final class LogCache {
         return Reflection.invoke(OPEN_SEGMENT, cache);
     }
 
-    /** Oldest first. The list is copy-on-write. */
+    /** Returns Ratis's copy-on-write list of closed log segments, oldest first. */
     private List<?> closedSegments() {
         return (List<?>) Reflection.get(Reflection.get(cache, "closedSegments"), "segments");
     }

@@ -20,20 +20,26 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads, repairs and syncs the files of a group's log. The parameter {@code log} is the directory of the group. */
+/**
+ * Reads, repairs and syncs the segment files of a Raft log. The parameter {@code log} is always the storage directory
+ * of one Raft group.
+ */
 public final class LogSegments {
-    /** The longest entry of the log. A proposal holds at most one block's worth of batches. Must never be lowered. */
+    /**
+     * The maximum size of a Raft log entry. A proposal holds at most one block's worth of batches. Never lower this
+     * limit, because existing logs may contain entries of this size.
+     */
     public static final String ENTRY_MAX = "24MB";
 
     private static final Logger LOG = LoggerFactory.getLogger(LogSegments.class);
     private static final String CURRENT = "current";
 
-    /** From {@code raft/groups/ID/current} up to the data directory. */
-    private static final int DIRECTORIES = 5;
+    /** How many directories are synced, from {@code raft/groups/ID/current} up to the data directory. */
+    private static final int SYNCED_DIRECTORY_LEVELS = 5;
 
     private LogSegments() {}
 
-    /** The files of a log, in their order. */
+    /** Returns the segment files of a log, ordered by their first index. */
     public static List<Path> list(Path log) throws IOException {
         return LogCopies.list(new DiskFileSystem(), log.resolve(CURRENT), "log_").stream()
                 .filter(file -> LogSegmentPath.matchLogSegment(file) != null)
@@ -41,7 +47,7 @@ public final class LogSegments {
                 .toList();
     }
 
-    /** The entries of one file. */
+    /** Reads all entries of one segment file. */
     public static List<LogEntryProto> read(Path file) throws IOException {
         List<LogEntryProto> entries = new ArrayList<>();
         LogSegment.readSegmentFile(
@@ -54,7 +60,10 @@ public final class LogSegments {
         return entries;
     }
 
-    /** The entry with the members that a log keeps beside its files. It names nobody if that is missing or damaged. */
+    /**
+     * Returns the configuration entry that Ratis stores beside a log's segments, or an empty entry if that file is
+     * missing or corrupt.
+     */
     public static LogEntryProto storedMembers(Path log) {
         try {
             return LogEntryProto.parseFrom(Files.readAllBytes(log.resolve(DurableStateMachine.MEMBERS)));
@@ -65,10 +74,10 @@ public final class LogSegments {
     }
 
     /**
-     * Prepares a log before Ratis opens it.
+     * Repairs and syncs a log before Ratis opens it.
      *
-     * @param copies where the copy of a file that is cut goes
-     * @param applied how far the ledger has the log; null if it has nothing
+     * @param copies the directory that receives a copy of a segment before its torn write is truncated
+     * @param applied the last entry that the ledger has applied; null if it has applied none
      */
     public static void recover(Path log, Path copies, @Nullable AppliedPoint applied) throws IOException {
         cutTornEntry(log, copies);
@@ -78,7 +87,10 @@ public final class LogSegments {
         syncAll(log);
     }
 
-    /** Cuts off an entry that was not written to its end, and keeps a copy of the file in a directory. */
+    /**
+     * Truncates a torn write at the end of the open segment, and keeps a copy of the original file in the directory
+     * {@code copies}.
+     */
     public static void cutTornEntry(Path log, Path copies) throws IOException {
         for (Path file : list(log)) {
             if (isOpen(file)) {
@@ -88,9 +100,10 @@ public final class LogSegments {
     }
 
     /**
-     * Change "log behind the ledger": deletes the log if it does not lead to a point that the ledger has reached, as
-     * after a transfer of blocks. If it ends before, Ratis would refuse every further entry because of the gap. If it
-     * has another entry there, that one and all later ones were never committed. The files of votes and members stay.
+     * Change "log behind the ledger": deletes the log's segments if they start at or before the ledger's applied entry
+     * but do not contain it, as after a block transfer. If the log ends earlier, Ratis would reject all further entries
+     * because of the gap. If it has a different entry at that index, that entry and all later ones were never
+     * committed. The vote and configuration files are kept.
      */
     private static void deleteUnlessItLeadsTo(Path log, AppliedPoint point) throws IOException {
         List<Path> files = list(log);
@@ -101,7 +114,7 @@ public final class LogSegments {
                         .anyMatch(entry -> entry.getIndex() == point.index() && entry.getTerm() == point.term())) {
             return;
         }
-        // From the end, so that a crash leaves a log without gaps.
+        // Delete the newest segment first, so that a crash leaves a log without gaps.
         for (int i = files.size() - 1; i >= 0; i--) {
             Files.delete(files.get(i));
         }
@@ -109,9 +122,9 @@ public final class LogSegments {
     }
 
     /**
-     * Change "sync at the start": Ratis takes all entries that it finds for synced, but a killed process may have left
-     * some only in the kernel's cache. The open file is also written again: after a failed sync, the kernel no longer
-     * knows that it must.
+     * Change "sync at the start": syncs all segments and their parent directories. Ratis treats every entry that it
+     * finds as synced, but a killed process may have left some only in the page cache. The open segment is also
+     * rewritten, because after a failed fsync the kernel no longer marks its pages as dirty.
      */
     private static void syncAll(Path log) throws IOException {
         for (Path file : list(log)) {
@@ -121,12 +134,12 @@ public final class LogSegments {
             sync(file);
         }
         Path directory = log.toAbsolutePath().resolve(CURRENT);
-        for (int i = 0; i < DIRECTORIES && directory != null; i++, directory = directory.getParent()) {
+        for (int i = 0; i < SYNCED_DIRECTORY_LEVELS && directory != null; i++, directory = directory.getParent()) {
             new DiskFileSystem().syncDirectory(directory);
         }
     }
 
-    /** Syncs the newest closed file, which may just have been truncated, and the names of all files. */
+    /** Syncs the newest closed segment, which may just have been truncated, and then the log's directory. */
     static void syncClosed(Path log) throws IOException {
         List<Path> closed = list(log).stream().filter(file -> !isOpen(file)).toList();
         if (!closed.isEmpty()) {
@@ -135,7 +148,7 @@ public final class LogSegments {
         syncNames(log);
     }
 
-    /** Syncs the names of the files, also of the one with term and vote. */
+    /** Syncs the log's directory, which makes the names of the segments and the vote file durable. */
     static void syncNames(Path log) throws IOException {
         new DiskFileSystem().syncDirectory(log.resolve(CURRENT));
     }

@@ -15,26 +15,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Change "growing write buffer": Ratis gives each log a direct buffer that can hold the longest entry, which would be
- * 25 MB for each shard. Here a log has a small buffer, and a larger one only while it writes a longer entry.
+ * Change "growing write buffer": gives each Raft log a small write buffer, and a larger one only while it writes a
+ * larger entry. Ratis would give each log a direct buffer for the maximum entry size, which is 25 MB per shard.
  *
- * <p>Only the thread that writes the log touches its buffer, so only that thread can replace it. Ratis has no callback
- * before a write. This class therefore wraps the list behind that thread's task queue, and acts when a task is taken.
+ * <p>Only the log writer thread uses the buffer, so only that thread can replace it. Ratis has no callback before a
+ * write. This class therefore replaces the list behind that thread's task queue, and resizes the buffer when a task is
+ * dequeued.
  *
- * <p>Threading: {@link #install} from any thread, and everything else in the thread that writes the log.
+ * <p>Threading: any thread may call {@link #install}. Resizing is confined to the log writer thread.
  */
 public final class LogWriteBuffer {
     private static final Logger LOG = LoggerFactory.getLogger(LogWriteBuffer.class);
 
-    /** An entry up to this size fits into the write buffer of any log. */
+    /** The entry size that fits into the initial write buffer of any log. */
     static final int ALWAYS_FITS_BYTES = 256 << 10;
 
     private static final String WRITER_CLASS = "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogWorker";
 
-    /** More than the length and the checksum that frame an entry in the file. */
+    /** An upper bound on the bytes that the length prefix and the checksum add to an entry in a segment file. */
     private static final int FRAMING_BYTES = 16;
 
-    /** The {@code SegmentedRaftLogWorker}. */
+    /** Ratis's {@code SegmentedRaftLogWorker}, whose class is not public. */
     private final Object writer;
 
     private final ByteBuffer small;
@@ -47,8 +48,8 @@ public final class LogWriteBuffer {
     }
 
     /**
-     * Empty settings with which Ratis accepts a write buffer below the longest entry. The writer of a log reads that
-     * length only to compare it with its buffer, so it alone is told 0.
+     * Returns empty Ratis properties that permit a write buffer smaller than the maximum entry size. The log writer
+     * reads that maximum only to validate its buffer size, so the properties return 0 to that one caller.
      */
     public static RaftProperties newProperties() {
         return new RaftProperties() {
@@ -63,8 +64,8 @@ public final class LogWriteBuffer {
         };
     }
 
-    /** Lets the buffer of a log grow from now on. Call it once, before the first long entry is appended. */
-    @SuppressWarnings("unchecked") // The tasks have a class that is private to Ratis.
+    /** Enables buffer growth for a log. Call it once per log, before the first large entry is appended. */
+    @SuppressWarnings("unchecked") // The tasks' class is private to Ratis.
     static void install(RaftLog log) {
         Object writer = Reflection.get(log, "fileLogWorker");
         Object queue = Reflection.get(writer, "queue");
@@ -80,7 +81,7 @@ public final class LogWriteBuffer {
         }
     }
 
-    @SuppressWarnings({"serial", "JdkObsolete"}) // The list that Ratis uses. It is never serialised.
+    @SuppressWarnings({"serial", "JdkObsolete"}) // Ratis uses a LinkedList, and never serialises it.
     private final class Tasks extends LinkedList<Object> {
         private final ToLongFunction<Object> entryBytes;
 
@@ -91,19 +92,23 @@ public final class LogWriteBuffer {
         @Override
         public @Nullable Object poll() {
             Object task = super.poll();
-            // An idle writer polls once a second, and so gives up a large buffer.
+            // An idle writer polls once a second, which releases a large buffer.
             fit(task == null ? 0 : (int) entryBytes.applyAsLong(task) + FRAMING_BYTES);
             return task;
         }
     }
 
-    /** Runs under the lock of the queue, so it does no I/O: bytes that are not written yet move to the new buffer. */
+    /**
+     * Grows the write buffer to hold {@code bytes}, or returns to the small buffer if that suffices. Runs under the
+     * task queue's lock, so it does no I/O: unwritten bytes are copied to the new buffer.
+     */
     private void fit(int bytes) {
         if (bytes > current.capacity()) {
             try {
                 switchTo(ByteBuffer.allocateDirect(bytes));
             } catch (OutOfMemoryError e) {
-                // An error would end the writer silently. Ratis now fails the write, and the member reports that.
+                // Rethrowing would kill the writer thread silently. Instead Ratis fails the write, and the member
+                // reports that.
                 LOG.error(
                         "no direct memory is left for a Raft log entry of {} bytes. Raise -XX:MaxDirectMemorySize: {}",
                         bytes,

@@ -13,7 +13,10 @@ import org.apache.ratis.metrics.RatisMetricRegistry;
 import org.apache.ratis.metrics.Timekeeper;
 import org.apache.ratis.util.TimeDuration;
 
-/** Change "no metrics": nobody reads the metrics of Ratis, and it updates a dozen histograms for each entry. */
+/**
+ * Change "no metrics": discards all of Ratis's metrics. BlockDB never reads them, and Ratis would update a dozen
+ * histograms for each entry.
+ */
 public final class NoOpMetricRegistries extends MetricRegistries {
     private record NoOpRegistry(MetricRegistryInfo getMetricRegistryInfo) implements RatisMetricRegistry, LongCounter {
         @Override

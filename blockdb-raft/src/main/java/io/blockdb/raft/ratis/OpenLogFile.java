@@ -15,12 +15,12 @@ import org.apache.ratis.util.AwaitToRun;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file of the Raft log that is being written. Ratis deletes only closed files, and closes one only when it is full
- * or another term begins. It has no public call for that, so {@link #close} makes the calls with which Ratis closes a
- * full file.
+ * Gives access to the open segment of a Raft log, which is the file being appended to. Ratis purges only closed
+ * segments, and rolls over only when a segment is full or a new term begins. It has no public method to roll over
+ * early, so {@link #close} makes the same internal calls by reflection.
  */
 public final class OpenLogFile {
-    /** The private members of Ratis that are needed. */
+    /** Reflective handles for the private methods and fields of Ratis that this class uses. */
     private static final class RatisInternals {
         private static final Method CACHE = method(SegmentedRaftLog.class, "getRaftLogCache");
         private static final Method SEGMENT = method(SegmentedRaftLogCache.class, "getOpenSegment");
@@ -36,8 +36,8 @@ public final class OpenLogFile {
     private OpenLogFile() {}
 
     /**
-     * Change "eviction ends first": ends the thread that evicts entries from the cache of a log that is about to be
-     * closed. Ratis would wait for that thread while it holds the lock that the thread waits for.
+     * Change "eviction ends first": stops the cache eviction thread of a log that is about to be closed. Ratis would
+     * join that thread while holding a lock that the thread is waiting for, and deadlock.
      */
     public static void prepareClosing(RaftLog log) {
         try {
@@ -48,8 +48,8 @@ public final class OpenLogFile {
     }
 
     /**
-     * Whether an entry is in this file or comes later. Ratis reads older entries from the disk unless it has cached
-     * them.
+     * Returns whether {@code index} is at or after the start of the open segment. Ratis may have to read older entries
+     * from disk.
      */
     public static boolean covers(RaftLog log, long index) {
         try {
@@ -60,7 +60,10 @@ public final class OpenLogFile {
         }
     }
 
-    /** What Ratis writes the file with: another object for each file. Only the thread that writes may ask. */
+    /**
+     * Returns Ratis's output stream for the open segment, which is a different object for each segment. Only the log
+     * writer thread may call this method.
+     */
     static Object stream(RaftLog log) {
         try {
             return RatisInternals.STREAM.get(RatisInternals.WRITER.get(log));
@@ -70,7 +73,8 @@ public final class OpenLogFile {
     }
 
     /**
-     * Change "close a file early": closes the file and begins the next one, if it has an entry at or before an index.
+     * Change "close a file early": rolls over to a new segment if the open one has an entry at or before {@code index},
+     * so that the entry can be purged.
      */
     public static void close(RaftLog log, long index) throws IOException {
         SegmentedRaftLog files = (SegmentedRaftLog) log;

@@ -26,14 +26,14 @@ import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ratis over gRPC, with the changes of this package. It gives a leader its {@link FollowerAppender}s, and stands
- * between the server and its transport. Ratis creates this class by its name.
+ * The Ratis RPC type for gRPC with this package's patches. It creates a leader's {@link FollowerAppender}s, and
+ * intercepts the calls between the Ratis server and its transport. Ratis instantiates this class by name.
  */
 public final class PatchedRpc implements RpcType {
-    /** The setting for the milliseconds between two heartbeats. */
+    /** The Ratis property that holds the heartbeat interval, in milliseconds. */
     public static final String HEARTBEAT = "blockdb.heartbeat";
 
-    /** The setting with the most bytes of a request that has several entries for a follower. */
+    /** The Ratis property that holds the maximum bytes of an AppendEntries request with more than one entry. */
     public static final String REQUEST_BYTES = "blockdb.request-bytes";
 
     private static final String CONTEXT = "blockdb.context";
@@ -41,11 +41,11 @@ public final class PatchedRpc implements RpcType {
     private record Context(MemberChannels channels, IntFunction<AwaitedCommits> awaited, Executor workers) {}
 
     /**
-     * The parameters that a server with this type of RPC needs. Its state machines must be
+     * Returns the parameters that a Ratis server with this RPC type needs. The server's state machines must be
      * {@link DurableStateMachine}s.
      *
-     * @param awaited those of a shard
-     * @param workers runs what may wait for a disk
+     * @param awaited returns the {@link AwaitedCommits} of a shard
+     * @param workers runs tasks that may block on the disk
      */
     public static Parameters parameters(
             MemberChannels channels, IntFunction<AwaitedCommits> awaited, Executor workers) {
@@ -83,12 +83,12 @@ public final class PatchedRpc implements RpcType {
         };
     }
 
-    /** The transport of Ratis itself, which its appender needs. */
+    /** Returns the unwrapped gRPC transport of a server, which Ratis's appender needs. */
     static GrpcServicesImpl transportOf(RaftServer server) {
         return (GrpcServicesImpl) ((Outgoing) Proxy.getInvocationHandler(server.getServerRpc())).transport();
     }
 
-    /** The calls of the transport to the server. */
+    /** Intercepts the transport's calls to the Ratis server, to queue appends and to handle vote requests. */
     private record Incoming(RaftServer server, Executor workers) implements InvocationHandler {
         @Override
         public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
@@ -97,15 +97,18 @@ public final class PatchedRpc implements RpcType {
                 RaftServer.Division division = division(server, append.getServerRequest());
                 return DurableStateMachine.of(division).appends.add(division, append, workers);
             }
-            Object answer = message instanceof RequestVoteRequestProto vote
+            Object response = message instanceof RequestVoteRequestProto vote
                     ? VoteHandler.answer(division(server, vote.getServerRequest()), vote)
                     : call(server, method, arguments);
             syncVote(server, message);
-            return answer;
+            return response;
         }
     }
 
-    /** The calls of the server to the transport. */
+    /**
+     * Intercepts the Ratis server's calls to the transport, to lock the election and persist the vote before a vote
+     * request is sent.
+     */
     private record Outgoing(RaftServer server, GrpcServices transport) implements InvocationHandler {
         @Override
         public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
@@ -119,9 +122,9 @@ public final class PatchedRpc implements RpcType {
     }
 
     /**
-     * Change "durable vote": Ratis stores term and vote by renaming a file, and does not sync the directory. After a
-     * power failure the member could vote twice in a term. So this runs before it answers a candidate, and before it
-     * asks for votes itself.
+     * Change "durable vote": syncs the term and vote if {@code message} is a vote request other than a pre-vote. Runs
+     * before this member responds to a candidate, and before it requests votes itself. Ratis stores both by renaming a
+     * file without syncing the directory, so after a power failure the member could vote twice in one term.
      */
     private static void syncVote(RaftServer server, @Nullable Object message) throws IOException {
         if (message instanceof RequestVoteRequestProto vote && !vote.getPreVote()) {

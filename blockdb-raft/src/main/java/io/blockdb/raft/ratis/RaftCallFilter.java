@@ -29,47 +29,54 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
-/** Decides which messages of Raft reach Ratis, and when. */
+/**
+ * A gRPC interceptor that rejects or delays incoming Raft messages before they reach Ratis: those for another peer ID,
+ * for an inactive group or for a hung disk, and stale InstallSnapshot requests.
+ */
 public final class RaftCallFilter implements ServerInterceptor {
-    /** The call id of a message whose sender needs no answer, unless it fails. */
+    /** The call ID of an AppendEntries request whose sender needs a response only on failure. */
     public static final long NO_ANSWER = Long.MAX_VALUE;
 
     private static final long DISK_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** A call may keep a request of up to this size after it was handled. */
+    /** The maximum size of a request that a gRPC call may retain after handling it. */
     private static final int KEPT_BYTES_MAX = 64 << 10;
 
     private final Host host;
     private final ServerInterceptor otherCalls;
 
-    /** The groups for which Ratis handles a request to fetch blocks now, in any call. */
+    /** The groups for which Ratis is currently handling an InstallSnapshot request, on any call. */
     private final Set<RaftGroupId> installing = ConcurrentHashMap.newKeySet();
 
-    /** The server behind the filter. No method waits. */
+    /** The server that the filter protects. No method blocks. */
     public interface Host {
-        /** Its id in Raft. */
+        /** Returns the server's Raft peer ID. */
         String peerId();
 
-        /** Whether it is closing. Ratis would then log every message of the leader as an error. */
+        /** Returns whether the server is closing. Ratis would then log every message from the leader as an error. */
         boolean isClosing();
 
         /**
-         * Whether its part of a group is suspended or starting. A part that gets a message before its start never
-         * starts.
+         * Returns whether the server's division of a group is suspended or starting. A division that receives a message
+         * too early never starts.
          */
         boolean isInactive(RaftGroupId group);
 
-        /** Its part of a group; null if it has none, or that is inactive. */
+        /** Returns the server's division of a group, or null if it has none or the division is inactive. */
         RaftServer.@Nullable Division activeDivision(RaftGroupId group);
 
-        /** Whether the disk of its part of a group hangs. */
+        /** Returns whether an fsync of the group's replica is overdue. */
         boolean hangs(RaftGroupId group);
 
-        /** A call of Raft has broken off. */
+        /** Called when an incoming Raft call is cancelled, which may mean that the leader's process has died. */
         void onConnectionLost();
     }
 
-    /** @param otherCalls gets the calls of all other services */
+    /**
+     * Creates the filter for one server.
+     *
+     * @param otherCalls intercepts the calls of all services other than Raft
+     */
     public RaftCallFilter(Host host, ServerInterceptor otherCalls) {
         this.host = host;
         this.otherCalls = otherCalls;
@@ -84,25 +91,26 @@ public final class RaftCallFilter implements ServerInterceptor {
         }
         return new RaftCall<>(
                 call,
-                next.startCall(withoutNeedlessAnswers(call), headers),
+                next.startCall(withoutUnneededResponses(call), headers),
                 RaftPort.executorOf(call, headers) != null);
     }
 
-    private static <Q, A> ServerCall<Q, A> withoutNeedlessAnswers(ServerCall<Q, A> call) {
+    private static <Q, A> ServerCall<Q, A> withoutUnneededResponses(ServerCall<Q, A> call) {
         return new SimpleForwardingServerCall<>(call) {
             @Override
-            public void sendMessage(A answer) {
-                if (!(answer instanceof AppendEntriesReplyProto reply
+            public void sendMessage(A response) {
+                if (!(response instanceof AppendEntriesReplyProto reply
                         && reply.getServerReply().getCallId() == NO_ANSWER
                         && reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS)) {
-                    super.sendMessage(answer);
+                    super.sendMessage(response);
                 }
             }
         };
     }
 
     /**
-     * Whether this member has taken the sender as the leader of its term. Ratis does so after it has synced that term.
+     * Returns whether this member has already accepted the request's sender as the leader of the request's term. Ratis
+     * does so only after it has synced that term.
      */
     private boolean follows(RaftGroupId group, AppendEntriesRequestProto request) {
         RaftServer.Division division = host.activeDivision(group);
@@ -114,8 +122,9 @@ public final class RaftCallFilter implements ServerInterceptor {
     }
 
     /**
-     * Change "no outdated members": whether a request is from a former term, or its sender has since sent a newer list
-     * of the members. Ratis would take the list in the request, even if it refuses the sender.
+     * Change "no outdated members": returns whether an InstallSnapshot request is from an earlier term, or its sender
+     * has since sent a newer configuration. Ratis would adopt the request's configuration, even if it rejects the
+     * sender.
      */
     private boolean isOutdated(RaftGroupId group, InstallSnapshotRequestProto request) {
         RaftServer.Division division = host.activeDivision(group);
@@ -130,24 +139,30 @@ public final class RaftCallFilter implements ServerInterceptor {
                                 < division.getRaftConf().getLogEntryIndex());
     }
 
-    /** Passes on what another member sends to this one, until this one is closing. */
+    /**
+     * Filters the messages of one incoming Raft call. Drops all messages after one was rejected, or once this server is
+     * closing.
+     */
     private final class RaftCall<Q> extends SimpleForwardingServerCallListener<Q> {
         private final ServerCall<Q, ?> call;
         private final ByteString self = ByteString.copyFromUtf8(host.peerId());
 
-        /** Whether the thread of the connection handles the messages. It serves all groups, so it must not wait. */
-        private final boolean direct;
+        /**
+         * Whether this call's messages are handled on the network thread. That thread serves all groups, so it must not
+         * block.
+         */
+        private final boolean onNetworkThread;
 
-        private boolean refused;
+        private boolean rejected;
 
-        RaftCall(ServerCall<Q, ?> call, ServerCall.Listener<Q> target, boolean direct) {
+        RaftCall(ServerCall<Q, ?> call, ServerCall.Listener<Q> target, boolean onNetworkThread) {
             super(target);
             this.call = call;
-            this.direct = direct;
+            this.onNetworkThread = onNetworkThread;
         }
 
         private boolean isOver() {
-            return refused || host.isClosing();
+            return rejected || host.isClosing();
         }
 
         @Override
@@ -158,21 +173,21 @@ public final class RaftCallFilter implements ServerInterceptor {
             RaftRpcRequestProto header = header(message);
             ByteString receiver = header.getReplyId();
             if (!receiver.equals(self)) {
-                // Change "named receiver": Ratis checks only the group. A server at a lost member's address would vote
-                // for both.
-                end(RaftPort.STRANGER, "it is " + self.toStringUtf8() + ", not " + receiver.toStringUtf8());
+                // Change "named receiver": reject a message for another peer ID. Ratis checks only the group, so a
+                // server at a lost member's address would vote for both of them.
+                reject(RaftPort.STRANGER, "it is " + self.toStringUtf8() + ", not " + receiver.toStringUtf8());
                 return;
             }
             RaftGroupId group = ProtoUtils.toRaftGroupId(header.getRaftGroupId());
             if (!admit(group, message)) {
-                end(Status.UNAVAILABLE, "this member does not take part in that group now");
+                reject(Status.UNAVAILABLE, "this member does not take part in that group now");
             } else if (!(message instanceof InstallSnapshotRequestProto install)) {
                 super.onMessage(message);
                 releaseEntries(message);
             } else if (isOutdated(group, install) || !installing.add(group)) {
-                // Change "one request to fetch": Ratis writes the list of the members without a lock, through one
-                // temporary file.
-                end(Status.UNAVAILABLE, "this request to fetch blocks is outdated, or another one is being handled");
+                // Change "one request to fetch": allow one InstallSnapshot request per group at a time. Ratis writes
+                // the request's configuration without a lock, through a single temporary file.
+                reject(Status.UNAVAILABLE, "this request to fetch blocks is outdated, or another one is being handled");
             } else {
                 try {
                     super.onMessage(message);
@@ -183,8 +198,8 @@ public final class RaftCallFilter implements ServerInterceptor {
         }
 
         /**
-         * Change "released request": a call keeps its last request until the next one, only to name it in the log. A
-         * follower would thus keep one long entry for each shard.
+         * Change "released request": drops the entries from the last request, which Ratis retains until the next one
+         * only for log messages. A follower would otherwise keep one large entry per shard in memory.
          */
         private void releaseEntries(Q message) {
             if (message instanceof AppendEntriesRequestProto append && append.getSerializedSize() > KEPT_BYTES_MAX) {
@@ -197,17 +212,18 @@ public final class RaftCallFilter implements ServerInterceptor {
             }
         }
 
-        private void end(Status status, String reason) {
-            refused = true;
+        private void reject(Status status, String reason) {
+            rejected = true;
             RaftPort.refuse(call, status, reason);
         }
 
         /**
-         * Change "wait outside Ratis": a call with a thread of its own waits here while the disk hangs, because inside
-         * Ratis it would hold locks and memory. A direct call is refused if Ratis might have to sync a term.
+         * Change "wait outside Ratis": returns whether to pass a message to Ratis. While the disk hangs, a call with
+         * its own thread blocks here, because inside Ratis it would hold locks and memory. A call on the network thread
+         * is rejected if Ratis might have to sync a new term.
          */
         private boolean admit(RaftGroupId group, Q message) {
-            if (direct) {
+            if (onNetworkThread) {
                 return message instanceof AppendEntriesRequestProto append && follows(group, append);
             }
             while (host.hangs(group) && !isHeartbeatOfLeader(group, message)) {

@@ -5,9 +5,13 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.Properties;
 
-/** The version of Ratis that the changes of this package were tested with. With another one they may fail silently. */
+/**
+ * Pins the Ratis version that this package's patches were tested with. With another version, they might fail silently.
+ */
 public final class RatisVersion {
-    /** Change it only after the steps in {@code docs/internals/decisions/ratis.md}. */
+    /**
+     * The only supported Ratis version. To change it, follow the steps in {@code docs/internals/decisions/ratis.md}.
+     */
     private static final String TESTED = "3.3.0";
 
     private static final List<String> JARS =
@@ -15,7 +19,11 @@ public final class RatisVersion {
 
     private RatisVersion() {}
 
-    /** @throws IOException if a jar of Ratis has another version, or does not name one */
+    /**
+     * Checks that the Ratis jars on the class path have the tested version.
+     *
+     * @throws IOException if a jar has another version, or declares none
+     */
     public static void require(ClassLoader loader) throws IOException {
         for (String jar : JARS) {
             Properties pom = new Properties();

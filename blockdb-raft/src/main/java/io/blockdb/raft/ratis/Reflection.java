@@ -7,12 +7,18 @@ import java.lang.reflect.Method;
 import java.util.Objects;
 import java.util.stream.IntStream;
 
-/** Reaches the private methods and fields of Ratis. {@link RatisVersion} makes sure that they exist. */
+/**
+ * Accesses private methods and fields of Ratis by reflection. {@link RatisVersion} pins the version, which ensures that
+ * they exist.
+ */
 final class Reflection {
 
     private Reflection() {}
 
-    /** Calls the method that has this name and takes these arguments. Too slow for the path of a write. */
+    /**
+     * Looks up a method by its name and argument types, and invokes it on {@code target}. The lookup is too slow for
+     * the write path.
+     */
     static Object call(Object target, String name, Object... arguments) throws IOException {
         for (Method method : target.getClass().getDeclaredMethods()) {
             if (method.getName().equals(name) && takes(method, arguments)) {
@@ -36,7 +42,7 @@ final class Reflection {
                         .allMatch(i -> boxed.parameterType(i).isInstance(arguments[i]));
     }
 
-    /** The method of a class that has this name and these parameters. */
+    /** Returns the accessible method that {@code type} declares with this name and these parameter types. */
     static Method method(Class<?> type, String name, Class<?>... parameters) {
         try {
             Method method = type.getDeclaredMethod(name, parameters);
@@ -47,7 +53,7 @@ final class Reflection {
         }
     }
 
-    /** Calls a method that has no parameters and does not fail. */
+    /** Invokes a method that has no parameters and is not expected to throw. */
     static Object invoke(Method method, Object target) {
         try {
             return method.invoke(target);
@@ -72,7 +78,7 @@ final class Reflection {
         }
     }
 
-    /** The field of a class or of its nearest superclass that has this name. */
+    /** Returns the accessible field with this name, from {@code type} or its nearest superclass that declares one. */
     static Field field(Class<?> type, String name) {
         for (Class<?> owner = type; owner != null; owner = owner.getSuperclass()) {
             for (Field field : owner.getDeclaredFields()) {

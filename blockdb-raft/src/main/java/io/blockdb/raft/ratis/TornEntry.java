@@ -13,16 +13,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Change "torn entry": cuts off an entry that was being written when the machine stopped. Nobody was told that it is
+ * Change "torn entry": truncates a torn write at the end of a Raft log segment. The entry was never acknowledged as
  * durable, but Ratis does not open a log that ends with it.
  *
- * <p>An entry is its length as a varint, its bytes, and a CRC32C of both. Zeros follow the last one. If a valid entry
- * follows the bad one, the log is damaged, and nothing is cut.
+ * <p>An entry consists of its length as a varint, its bytes, and a CRC32C of both. Zeros follow the last entry. If a
+ * valid entry follows the invalid one, the log is corrupt, and nothing is truncated.
  */
 final class TornEntry {
     private static final Logger LOG = LoggerFactory.getLogger(TornEntry.class);
 
-    /** First byte of every entry: the tag of its term. */
+    /** The first byte of every serialised entry: the protobuf tag of its term field. */
     private static final byte TERM_TAG = 0x08;
 
     private static final int VARINT_MAX = 5;
@@ -30,9 +30,9 @@ final class TornEntry {
     private TornEntry() {}
 
     /**
-     * Cuts a segment that is being written, and keeps a copy of it as it was.
+     * Truncates an open segment if it ends with a torn write, after copying the original file.
      *
-     * @param directory for the copy
+     * @param directory where the copy is stored
      */
     static void cut(Path segment, Path directory) throws IOException {
         byte[] bytes = Files.readAllBytes(segment);
@@ -56,7 +56,10 @@ final class TornEntry {
                 copy);
     }
 
-    /** How many bytes the entry at an offset takes, or 0 if there is no valid one. */
+    /**
+     * Returns the length in bytes of the entry at an offset, including its framing, or 0 if no valid entry starts
+     * there.
+     */
     private static int entryLength(byte[] bytes, int offset) {
         int content = 0;
         int at = offset;

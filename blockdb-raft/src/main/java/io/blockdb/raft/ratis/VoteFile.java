@@ -10,11 +10,11 @@ import java.util.Arrays;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * The file in which Ratis keeps term and vote.
+ * Makes the file {@code raft-meta}, in which Ratis stores the current term and vote, durable.
  *
- * <p>Change "vote after a failed write": if a write of this file fails, as on a full disk, Ratis replaces it by an
- * empty one. It then goes on with the term in its memory, and does not try again. So there is a copy from the start,
- * and it is updated before each promise.
+ * <p>Change "vote after a failed write": if a write of that file fails, as on a full disk, Ratis leaves it empty. Ratis
+ * then continues with the term in memory, and does not retry. This class therefore keeps a copy from startup on, and
+ * updates it before each message that depends on the term or vote.
  */
 public final class VoteFile {
     private static final String NAME = "current/raft-meta";
@@ -22,12 +22,15 @@ public final class VoteFile {
 
     VoteFile() {}
 
-    /** Makes term and vote durable, with a copy. Must precede each message that promises something in a new term. */
+    /**
+     * Makes the current term and vote durable, and updates their copy. Must precede each vote, vote request or
+     * acknowledgement of entries in a new term.
+     */
     static void store(RaftServer.Division division) throws IOException {
         Path log = division.getRaftStorage().getStorageDir().getRoot().toPath();
-        synchronized (division) { // Ratis writes the file under this lock.
+        synchronized (division) { // Ratis writes the vote file under this lock.
             try {
-                // Writes only what is not stored yet.
+                // Ratis writes the file only if the term or vote is not stored yet.
                 Reflection.call(Reflection.call(division, "getState"), "persistMetadata");
             } catch (IOException e) {
                 throw new IOException("term and vote cannot be stored in " + log + ": " + e.getMessage(), e);
@@ -39,8 +42,8 @@ public final class VoteFile {
     }
 
     /**
-     * Copies the file durably, unless it is empty or the copy is current. Returns whether it has. Takes no lock of
-     * Ratis.
+     * Durably copies the vote file, unless it is empty or the copy is current. Returns whether the copy was written.
+     * Takes no Ratis lock.
      */
     synchronized boolean updateCopy(Path log) throws IOException {
         byte[] stored = Files.readAllBytes(log.resolve(NAME));
@@ -53,7 +56,8 @@ public final class VoteFile {
     }
 
     /**
-     * Replaces each empty file by its copy, before Ratis reads it. The member has promised nothing that the copy lacks.
+     * Restores each empty vote file from its copy, before Ratis reads it. This is safe, because no term or vote was
+     * promised to another member before the copy had it.
      */
     public static void restoreAll(Path groups) throws IOException {
         for (Path log : LogFiles.all(new DiskFileSystem(), groups)) {

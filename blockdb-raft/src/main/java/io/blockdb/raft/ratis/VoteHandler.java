@@ -14,12 +14,18 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
-/** Answers candidates, so that a majority elects a leader also while its members know different lists of members. */
+/**
+ * Handles RequestVote messages, so that a quorum can elect a leader even while its members have different
+ * configurations.
+ */
 final class VoteHandler {
 
     private VoteHandler() {}
 
-    /** The caller makes a vote durable before it sends the answer. */
+    /**
+     * Returns the response to a vote or pre-vote request. The caller must make a granted vote durable before it sends
+     * the response.
+     */
     static RequestVoteReplyProto answer(RaftServer.Division division, RequestVoteRequestProto request)
             throws IOException {
         RequestVoteReplyProto reply = request.getPreVote()
@@ -37,8 +43,9 @@ final class VoteHandler {
     }
 
     /**
-     * Change "pre-vote keeps the timer": Ratis restarts the election timer when it grants a pre-vote. A candidate that
-     * cannot win asks again and again, so the member that could win would never become a candidate.
+     * Change "pre-vote keeps the timer": handles a pre-vote without resetting the election timer. Ratis resets the
+     * timer when it grants a pre-vote. A candidate that cannot win keeps retrying, so the member that could win would
+     * never time out.
      */
     private static RequestVoteReplyProto preVote(RaftServer.Division division, RequestVoteRequestProto request)
             throws IOException {
@@ -57,12 +64,12 @@ final class VoteHandler {
     }
 
     /**
-     * Change "vote for an unknown member": Ratis refuses a candidate that is not in the voter's list. But the voter may
-     * have missed that it was added, and no other candidate may have its entries. In Raft, only term and log decide
-     * about a vote.
+     * Change "vote for an unknown member": grants a vote to a candidate outside the voter's configuration, and returns
+     * whether it did. Ratis rejects such a candidate, but the voter may have missed its addition, and no other
+     * candidate may have its entries. In Raft, only the term and the log decide a vote.
      *
-     * <p>This is stricter: both must be newer than the voter's. So the voter has not voted in that term, and a member
-     * of whose removal it knows gets no vote.
+     * <p>This method is stricter: the candidate's term and log must both be newer than the voter's. The voter therefore
+     * has not voted in that term, and never votes for a member whose removal is in the voter's log.
      */
     private static boolean voteForUnknown(RaftServer.Division division, RequestVoteRequestProto request)
             throws IOException {
@@ -84,7 +91,7 @@ final class VoteHandler {
         if (term <= division.getInfo().getCurrentTerm()) {
             return false;
         }
-        // The same steps as for a known candidate.
+        // Take the same steps as Ratis does for a known candidate.
         call(division, "changeToFollower", term, true, false, "candidate:" + candidate, new AtomicBoolean());
         call(state, "grantVote", candidate);
         call(state, "persistMetadata");
@@ -98,7 +105,9 @@ final class VoteHandler {
                 && (boolean) call(timer, "isCurrentLeaderValid");
     }
 
-    /** Null unless the member is a follower. */
+    /**
+     * Returns Ratis's {@code FollowerState}, which holds the election timer, or null unless this member is a follower.
+     */
     private static @Nullable Object electionTimer(RaftServer.Division division) throws IOException {
         return ((Optional<?>) call(call(division, "getRole"), "getFollowerState")).orElse(null);
     }

@@ -2,7 +2,10 @@ package io.blockdb.raft.recovery;
 
 import java.io.IOException;
 
-/** No majority of the cluster can have this member's ledger. It serves and signs nothing any more. */
+/**
+ * Signals that this member's ledger has diverged, and cannot be that of a majority. The member no longer serves or
+ * signs.
+ */
 public final class DivergedHistoryException extends IOException {
     private static final long serialVersionUID = 1L;
 

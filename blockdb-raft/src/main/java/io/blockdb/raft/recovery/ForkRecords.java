@@ -12,13 +12,13 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The replicas of this server that have met another history of their ledger. The records last over a restart, so that
- * such a server never looks like one that is only behind.
+ * Tracks which replicas of this server have been found to fork from another history of their ledger. The records are
+ * persistent, so that a forked server is never mistaken for one that is merely behind.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class ForkRecords {
-    /** What an operator does about two histories. */
+    /** The advice to the operator that ends each message about a fork. */
     public static final String ADVICE = "Keep its data directory, which may have the only copy of acknowledged writes:"
             + " 'blockdb-cli cluster compare' lists them, and 'cluster choose' decides which history goes on";
 
@@ -41,7 +41,7 @@ public final class ForkRecords {
         }
     }
 
-    /** Keeps the break that {@code cluster choose} records if it ends the fork. */
+    /** Saves, in {@code raft/}, the recording gap that {@code cluster choose} will record if it resolves the fork. */
     public synchronized void prepare(Break choice) throws IOException {
         BreaksFile.add(new DiskFileSystem(), DataDirectory.raftIn(dataDirectory), choice);
     }
@@ -50,7 +50,10 @@ public final class ForkRecords {
         return forks.containsKey(shard);
     }
 
-    /** The history of a replica goes on. */
+    /**
+     * Deletes a shard's fork record, because the local history continues. Deleting the last record also discards the
+     * prepared recording gaps.
+     */
     public synchronized void clear(int shard) throws IOException {
         if (forks.remove(shard) != null) {
             LedgerFork.delete(dataDirectory, shard);
@@ -60,7 +63,10 @@ public final class ForkRecords {
         }
     }
 
-    /** Adds what this server alone holds to the reason why it does not serve. An empty reason stays empty. */
+    /**
+     * Appends, to a reason for not serving, the number of entries that only this server's side of the fork has. Returns
+     * the reason unchanged if it is empty, or there are no such entries.
+     */
     public String explain(String reason) {
         long entries = reason.isEmpty()
                 ? 0

@@ -31,13 +31,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A replica's Raft log from before a recovery. It may hold acknowledged writes that the ledger lacks, because a member
- * learns of a commit after it has stored the entry.
+ * A replica's Raft log from before {@code cluster recover}. It may contain acknowledged writes that the ledger lacks,
+ * because a member learns of a commit only after it has stored the entry.
  *
- * <p>Only one of the surviving servers applies its log: the one that would win an election. The logs of the others may
- * end with entries that were never committed, and their ledgers hold nothing that its log lacks.
+ * <p>Only one surviving server replays its log: the one with the most up-to-date log, which would win a Raft election.
+ * The other logs may end with entries that were never committed, and the other ledgers contain nothing that this log
+ * lacks.
  *
- * <p>Threading: {@link #replay} in one thread; {@link #end} in any.
+ * <p>Threading: only one thread may call {@link #replay}. {@link #end} is thread-safe.
  */
 public final class FormerLog {
     private static final Logger LOG = LoggerFactory.getLogger(FormerLog.class);
@@ -45,7 +46,7 @@ public final class FormerLog {
     private final RaftGroupId group;
     private final List<Path> files;
 
-    /** How far the ledger has the log. */
+    /** The last entry of this log that the ledger had applied when the log was opened. */
     private final TermIndex applied;
 
     private final TermIndex last;
@@ -53,10 +54,11 @@ public final class FormerLog {
     private volatile boolean replayed;
 
     /**
-     * Where a server's log of the former cluster ends. Members send it to each other ({@code Wire}).
+     * The term and index at which a server's Raft log from before a recovery ends. Members send this record to each
+     * other, so its components must never change.
      *
-     * @param group the id of the former group
-     * @param replayed whether its ledger has all of it
+     * @param group the ID of the former Raft group
+     * @param replayed whether the server's ledger has applied the whole log
      */
     public record End(String group, long term, long index, boolean replayed) {
         public static final Comparator<End> ORDER = Comparator.comparingLong((End end) -> Generation.of(end.groupId()))
@@ -69,8 +71,10 @@ public final class FormerLog {
     }
 
     /**
-     * @param log the directory of the former group
-     * @param directory where the {@link AppliedPoint} is kept
+     * Scans a former log for its last entry and newest configuration, after truncating any torn write.
+     *
+     * @param log the storage directory of the former Raft group
+     * @param directory where the {@link AppliedPoint} is stored
      */
     public FormerLog(Path log, Path directory, Engine engine) throws IOException {
         this.group = LogFiles.groupOf(log);
@@ -83,17 +87,17 @@ public final class FormerLog {
                 recorded == null ? TermIndex.INITIAL_VALUE : TermIndex.valueOf(recorded.term(), recorded.index()));
         LogSegments.cutTornEntry(log, directory);
         TermIndex end = applied;
-        LogEntryProto named = LogSegments.storedMembers(log);
+        LogEntryProto configuration = LogSegments.storedMembers(log);
         for (Path file : files) {
             for (LogEntryProto entry : LogSegments.read(file)) {
                 end = later(end, TermIndex.valueOf(entry));
-                if (entry.hasConfigurationEntry() && entry.getIndex() >= named.getIndex()) {
-                    named = entry;
+                if (entry.hasConfigurationEntry() && entry.getIndex() >= configuration.getIndex()) {
+                    configuration = entry;
                 }
             }
         }
         this.last = end;
-        this.members = named.getConfigurationEntry();
+        this.members = configuration.getConfigurationEntry();
         this.replayed = last.equals(applied);
     }
 
@@ -106,7 +110,8 @@ public final class FormerLog {
     }
 
     /**
-     * Whether the members with some names were a majority of the former group, so that one has each committed entry.
+     * Returns whether the members with these node IDs form a quorum of the former group, so that together they have
+     * every committed entry. A joint configuration needs a majority of both its old and new voters.
      */
     public boolean isMajority(Set<String> names) {
         return Stream.of(
@@ -120,7 +125,7 @@ public final class FormerLog {
                         > voters.size());
     }
 
-    /** Applies the entries that the ledger lacks. */
+    /** Applies the log entries that the ledger lacks, whether or not they were committed, and syncs the ledger. */
     public void replay(Engine engine) throws IOException {
         long before = engine.publishedBlocks();
         TermIndex ofHead = RaftPositions.termIndex(group, engine.appliedPosition());

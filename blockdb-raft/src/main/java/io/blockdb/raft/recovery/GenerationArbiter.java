@@ -9,23 +9,23 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides for one member whether its generation goes on when it meets another. It decides only from what the two
- * ledgers hold after their fork:
- *
+ * Resolves split brain for one member: decides whether its generation continues when another generation of the same
+ * ledger is found. The decision depends only on the client writes in the two ledgers after their fork:
  * <ul>
- *   <li>The newer generation has no client's write: it stops.
- *   <li>It has one, and the older has none from after the recovery: the older stops.
- *   <li>Both have one: neither serves until the operator chooses.
+ *   <li>If the newer generation has none, the newer generation stops.
+ *   <li>If it has some, and the older generation has none since the recovery, the older generation stops.
+ *   <li>If both have some, neither serves until the operator chooses.
  * </ul>
  *
- * <p>The loser first pauses, and gives up only if a second comparison has the same result. So a write that slips in
- * between stops both sides.
+ * <p>The loser first pauses, and stops permanently only if a second comparison has the same result. A write that races
+ * with the first comparison therefore stops both sides.
  *
- * <p>Threading: any thread. No method waits for a disk.
+ * <p>Threading: thread-safe. No method does I/O.
  */
 public final class GenerationArbiter {
     /**
-     * After so many comparisons the winner tells the loser, which may run an older release or be unable to call back.
+     * After how many winning comparisons the winner reports its win to the losing generation. The loser may run an
+     * older release, or be unable to connect to the winner and compare the ledgers itself.
      */
     static final int WINS_TO_TELL = 10;
 
@@ -34,9 +34,13 @@ public final class GenerationArbiter {
     private final Map<Long, Rival> rivals = new TreeMap<>();
     private final Map<Long, Integer> wins = new HashMap<>();
 
-    private volatile @Nullable Rival obstacle;
+    private volatile @Nullable Rival blockingRival;
 
-    /** @param address this member's Raft address */
+    /**
+     * Creates the arbiter for a generation, from its persisted verdicts.
+     *
+     * @param address this member's Raft address
+     */
     public GenerationArbiter(GenerationFile known, String address) {
         this.generation = known.generation();
         this.address = address;
@@ -47,24 +51,31 @@ public final class GenerationArbiter {
         return generation;
     }
 
-    /** The generation because of which this member must not serve, or null. */
+    /** Returns the rival generation whose verdict forbids this member to serve, or null if there is none. */
     public @Nullable Rival obstacle() {
-        return obstacle;
+        return blockingRival;
     }
 
-    /** How this generation stands against another one. */
+    /** Returns this generation's verdict against another generation, which is {@code OPEN} for an unknown one. */
     public synchronized GenerationVerdict verdict(long other) {
         Rival rival = rivals.get(other);
         return rival == null ? GenerationVerdict.OPEN : rival.verdict();
     }
 
-    /** @param now this member's time, in milliseconds since the Unix epoch */
+    /**
+     * Returns the report of this generation's verdicts, for sending to other servers.
+     *
+     * @param now this member's time, in milliseconds since the Unix epoch
+     */
     public synchronized GenerationReport report(long now) {
         return new GenerationReport(
                 generation, address, now, GenerationReport.BY_LEDGERS, List.copyOf(rivals.values()));
     }
 
-    /** Takes the report of any server of this ledger. */
+    /**
+     * Merges the verdicts from another server's report. Verdicts from the same generation are adopted, and a rival's
+     * verdict is inverted.
+     */
     public synchronized void hear(GenerationReport other) {
         if (other.generation() == generation) {
             other.rivals()
@@ -77,11 +88,11 @@ public final class GenerationArbiter {
     }
 
     /**
-     * Takes the result of a comparison with a generation that this member has heard of.
+     * Updates the verdict against a known rival generation from a comparison of their ledgers.
      *
-     * @param older what the older one has written after the fork and after the recovery
-     * @param newer what the newer one has written after the fork
-     * @param paused whether the leaders of this generation had paused before the comparison
+     * @param older the older generation's client writes after both the fork and the recovery
+     * @param newer the newer generation's client writes after the fork
+     * @param paused whether this generation's leaders had paused before the comparison
      */
     public synchronized void judge(long other, FoundWrites older, FoundWrites newer, boolean paused) {
         Rival rival = rivals.get(other);
@@ -101,7 +112,7 @@ public final class GenerationArbiter {
 
     private void merge(Rival heard) {
         rivals.merge(heard.generation(), heard, (known, unused) -> known.with(heard.verdict()));
-        obstacle = rivals.values().stream()
+        blockingRival = rivals.values().stream()
                 .filter(rival -> !rival.verdict().serves())
                 .max(Comparator.comparing(Rival::verdict))
                 .orElse(null);

@@ -15,14 +15,18 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file {@code raft/GENERATION}: what a {@link GenerationArbiter} remembers over a restart. The first line has the
- * generation and a number that only release 0.2 uses. Each further line has the components of a rival, with spaces
- * between them.
+ * The file {@code raft/GENERATION}, which persists the verdicts of a {@link GenerationArbiter}. The first line has the
+ * generation and a number that only release 0.2 uses. Each further line has the components of one rival, separated by
+ * spaces.
  */
 public record GenerationFile(long generation, List<Rival> rivals) {
     public static final String NAME = "GENERATION";
 
-    /** @param raft the server's directory for the files of Raft */
+    /**
+     * Reads the file. If it does not exist, returns generation -1 with no rivals.
+     *
+     * @param raft the server's directory {@code raft/}
+     */
     public static GenerationFile read(FileSystem disk, Path raft) throws IOException {
         Path file = raft.resolve(NAME);
         if (!disk.exists(file)) {
@@ -50,7 +54,10 @@ public record GenerationFile(long generation, List<Rival> rivals) {
         DurableFile.replace(disk, raft.resolve(NAME), text.getBytes(UTF_8));
     }
 
-    /** The same after the operator has chosen this generation. Null if it has not paused, or cannot go on. */
+    /**
+     * Returns a copy in which the operator has chosen this generation over each rival that pauses it. Returns null if
+     * this generation is not paused, or has already lost.
+     */
     public @Nullable GenerationFile chosen() {
         List<Rival> decided = rivals.stream()
                 .map(rival -> rival.verdict().serves() || rival.verdict().isDefeat()

@@ -7,31 +7,35 @@ import io.blockdb.raft.calls.WireCodec;
 import java.util.List;
 
 /**
- * What a server tells others of its generation. {@code WireCodec} encodes it, so it never changes.
+ * A server's report of its generation, and of its verdicts against other generations. {@code WireCodec} encodes this
+ * record, so its components must never change.
  *
- * @param generation as {@code Generation.of}; -1 if the server belongs to none
+ * @param generation the server's {@code Generation}; -1 if it belongs to no cluster
  * @param address its Raft address
- * @param now its clock, in milliseconds since the Unix epoch
- * @param servingMillis {@link #BY_LEDGERS}. Release 0.2 decides by how long a generation has served, and sends that
- *     here
- * @param rivals the other generations of its ledger that it knows
+ * @param now its time, in milliseconds since the Unix epoch
+ * @param servingMillis {@link #BY_LEDGERS} in a current arbiter's report. Release 0.2 decides by how long a generation
+ *     has served, and sends that time here
+ * @param rivals the other generations of its ledger that are known to it
  */
 public record GenerationReport(long generation, String address, long now, long servingMillis, List<Rival> rivals) {
     static final long BY_LEDGERS = -1;
 
     /**
-     * Another generation.
+     * Another generation of the same ledger.
      *
-     * @param address the Raft address of the server that told of it
-     * @param formedAt when it formed. Only release 0.2 reads it
-     * @param verdict how the own generation stands against it
+     * @param address the Raft address of one of the rival's servers
+     * @param formedAt when the rival was formed, in milliseconds since the Unix epoch. Only release 0.2 reads it
+     * @param verdict the reporting generation's verdict against the rival
      */
     public record Rival(long generation, String address, long formedAt, GenerationVerdict verdict) {
         Rival with(GenerationVerdict found) {
             return found.compareTo(verdict) > 0 ? new Rival(generation, address, formedAt, found) : this;
         }
 
-        /** Why a member of a generation does not serve, if the verdict forbids it. */
+        /**
+         * Returns the message that explains why a member of generation {@code own} does not serve. Meaningful only if
+         * the verdict forbids serving.
+         */
         public String reason(long own) {
             String facts = own < generation
                     ? "That one has replaced this cluster, and has taken writes. "
@@ -48,12 +52,17 @@ public record GenerationReport(long generation, String address, long now, long s
         }
     }
 
-    /** The beginning of each message about another generation. */
+    /**
+     * Returns the opening sentence of every message about another generation, which has a member at {@code address}.
+     */
     public static String introduce(String address) {
         return "another cluster has this ledger, with a member at " + address + ". ";
     }
 
-    /** How the sender stands against a generation. Of release 0.2 only a defeat or the operator's choice counts. */
+    /**
+     * Returns the sender's verdict against a generation, or {@code OPEN} if it has none. From release 0.2, only a
+     * defeat or the operator's choice is accepted.
+     */
     public GenerationVerdict verdict(long against) {
         return rivals.stream()
                 .filter(rival -> rival.generation() == against)

@@ -1,26 +1,27 @@
 package io.blockdb.raft.recovery;
 
 /**
- * How a generation stands against another one of its ledger. A later constant rests on better evidence and replaces an
- * earlier one. So all members reach the same verdict, in whatever order they hear of each other.
+ * The outcome of a split brain for one generation against another generation of its ledger. A later constant rests on
+ * better evidence, and overrides an earlier one. All members therefore converge on the same verdict, in whatever order
+ * they receive reports.
  */
 public enum GenerationVerdict {
-    /** Nothing speaks against this generation so far. */
+    /** Nothing is decided yet, and this generation keeps serving. */
     OPEN,
-    /** The ledgers speak against this generation. It pauses until they are compared again. */
+    /** A comparison of the ledgers went against this generation, which pauses until they are compared again. */
     REPLACED,
-    /** Both have taken writes, and the operator must choose. */
+    /** Both generations have client writes, so neither serves until the operator chooses. */
     DISPUTED,
-    /** This generation goes on. */
+    /** This generation continues, and the other one stops. */
     WON,
-    /** The other one goes on. */
+    /** The other generation continues, and this one stops permanently. */
     LOST,
     /** The operator has chosen this generation. */
     CHOSEN,
-    /** The operator has chosen the other one. If both were chosen, both stop. */
+    /** The operator has chosen the other generation. If both were chosen, both stop. */
     REJECTED;
 
-    /** What follows for the other generation. */
+    /** Returns the verdict that this one implies for the other generation. */
     GenerationVerdict opposite() {
         return switch (this) {
             case OPEN, REPLACED -> OPEN;
@@ -31,17 +32,17 @@ public enum GenerationVerdict {
         };
     }
 
-    /** Whether the members may serve. */
+    /** Returns whether the members of a generation with this verdict may serve. */
     public boolean serves() {
         return this == OPEN || this == WON || this == CHOSEN;
     }
 
-    /** Whether the ledgers have yet to decide. */
+    /** Returns whether a comparison of the ledgers has yet to decide the outcome. */
     public boolean isPending() {
         return this == OPEN || this == REPLACED;
     }
 
-    /** Whether the members stop for good. */
+    /** Returns whether the members of a generation with this verdict stop permanently. */
     public boolean isDefeat() {
         return this == LOST || this == REJECTED;
     }

@@ -16,14 +16,14 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file {@code raft/PEER}: a member's id in Raft, and the address that the others know it by, a line each. It marks
- * a data directory as that of a member, to which nothing but the cluster may write.
+ * The file {@code raft/PEER}, which has a member's Raft peer ID and its Raft address, each on one line. Its presence
+ * marks a data directory as a cluster member's, to which only the cluster may write.
  *
- * @param peerId the member's name, a tilde and a random part
- * @param raftAddress host and port; empty if the file does not have them
+ * @param peerId the node ID, a tilde and a random suffix
+ * @param raftAddress the host and port; empty if the file has no second line
  */
 public record PeerFile(String peerId, String raftAddress) {
-    /** A member with a new id. */
+    /** Generates a new random peer ID for a node, without writing the file. */
     public static PeerFile generate(String nodeId, String raftAddress, Environment environment) {
         byte[] random = new byte[Integer.BYTES];
         environment.randomness().fill(random);
@@ -31,9 +31,9 @@ public record PeerFile(String peerId, String raftAddress) {
     }
 
     /**
-     * Reads the file of a data directory. Returns null if no member has used the directory.
+     * Reads the peer file of a data directory. Returns null if there is none, because no member has used the directory.
      *
-     * @throws IOException if the file is damaged
+     * @throws IOException if the file is corrupt
      */
     public static @Nullable PeerFile read(FileSystem disk, Path dataDirectory) throws IOException {
         Path file = path(dataDirectory);
@@ -58,7 +58,7 @@ public record PeerFile(String peerId, String raftAddress) {
         DurableFile.replace(disk, path(dataDirectory), (peerId + "\n" + raftAddress + "\n").getBytes(UTF_8));
     }
 
-    /** The member's name. */
+    /** Returns the member's node ID, which is the peer ID without its random suffix. */
     public String nodeId() {
         return Voter.nameOf(RaftPeerId.valueOf(peerId));
     }

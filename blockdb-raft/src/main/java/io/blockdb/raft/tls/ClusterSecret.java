@@ -1,8 +1,11 @@
 package io.blockdb.raft.tls;
 
-/** The secret that the members of a cluster share. Who knows it is a member. */
+/** The secret that the members of a cluster share. Any server that has it is trusted as a member. */
 public final class ClusterSecret implements MemberCredentials {
-    /** Shorter ones could be guessed from a certificate that was recorded. */
+    /**
+     * The minimum length of a secret, in characters. A shorter one could be brute-forced offline from a recorded
+     * certificate.
+     */
     public static final int LENGTH_MIN = 32;
 
     private final String text;
@@ -11,7 +14,11 @@ public final class ClusterSecret implements MemberCredentials {
         this.text = text;
     }
 
-    /** @throws IllegalArgumentException if it has fewer than 32 characters */
+    /**
+     * Creates a cluster secret from its text.
+     *
+     * @throws IllegalArgumentException if the text has fewer than 32 characters
+     */
     public static ClusterSecret of(String text) {
         if (text.length() < LENGTH_MIN) {
             throw new IllegalArgumentException("the cluster secret has " + text.length()
@@ -24,7 +31,7 @@ public final class ClusterSecret implements MemberCredentials {
         return text.toCharArray();
     }
 
-    /** Does not show the secret. */
+    /** Returns a constant string, so that the secret never appears in logs. */
     @Override
     public String toString() {
         return "ClusterSecret";

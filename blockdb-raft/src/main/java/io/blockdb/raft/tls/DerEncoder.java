@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.ByteArrayOutputStream;
 import java.util.HexFormat;
 
-/** Writes the few kinds of DER values that a certificate consists of. */
+/** Encodes the few ASN.1 DER types that a member's X.509 certificate needs. */
 final class DerEncoder {
     static final int INTEGER = 0x02;
     static final int BIT_STRING = 0x03;
@@ -38,7 +38,7 @@ final class DerEncoder {
         return out.toByteArray();
     }
 
-    /** A distinguished name that has only a common name. */
+    /** Encodes a distinguished name that consists only of a common name. */
     static byte[] name(String commonName) {
         return value(
                 SEQUENCE, value(SET, value(SEQUENCE, COMMON_NAME, value(UTF8_STRING, commonName.getBytes(UTF_8)))));

@@ -10,15 +10,16 @@ import org.apache.ratis.thirdparty.io.grpc.util.AdvancedTlsX509KeyManager;
 import org.apache.ratis.thirdparty.io.grpc.util.AdvancedTlsX509TrustManager;
 
 /**
- * A certificate from the operator's own authority. It must name the host under which the others reach this member.
+ * A member's TLS certificate from the operator's own certificate authority, which can be replaced at run time. It must
+ * name the host at which the other members reach this member.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class MemberCertificate implements MemberCredentials {
     final AdvancedTlsX509KeyManager own = new AdvancedTlsX509KeyManager();
     final AdvancedTlsX509TrustManager trust;
 
-    /** Has no certificate and trusts nobody until {@link #replace} is called. */
+    /** Creates credentials that have no certificate and trust no peer until {@link #replace} is called. */
     public MemberCertificate() {
         try {
             trust = AdvancedTlsX509TrustManager.newBuilder()
@@ -30,9 +31,9 @@ public final class MemberCertificate implements MemberCredentials {
     }
 
     /**
-     * Sets what new connections use. Those that are open stay.
+     * Sets the key, certificate chain and trusted authorities for new connections. Open connections are unaffected.
      *
-     * @param authorities whoever has a certificate of one of these is a member
+     * @param authorities the CA certificates. Any server with a certificate from one of them is trusted as a member
      */
     public void replace(PrivateKey key, List<X509Certificate> chain, List<X509Certificate> authorities)
             throws IOException {

@@ -1,4 +1,4 @@
 package io.blockdb.raft.tls;
 
-/** How members prove to each other that they belong to the cluster. */
+/** The credentials with which cluster members authenticate each other: a shared secret or a certificate. */
 public sealed interface MemberCredentials permits ClusterSecret, MemberCertificate {}

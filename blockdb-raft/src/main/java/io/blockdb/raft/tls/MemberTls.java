@@ -33,14 +33,14 @@ import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Mutual TLS between members.
+ * Builds the mutual TLS configuration for connections between members.
  *
- * <p>A shared secret gives an Ed25519 key by PBKDF2, the same on every member. It signs a certificate for a key that
- * this process draws. A member trusts each certificate that this key signed, whatever name it has: who knows the secret
- * is a member.
+ * <p>With a shared secret, every member derives the same Ed25519 issuer key by PBKDF2. That key signs a certificate for
+ * a key pair that this process generates. A member trusts every certificate that the issuer key has signed, whatever
+ * its name, so any server that has the secret is a member.
  */
 public final class MemberTls {
-    private static final int ROUNDS = 100_000;
+    private static final int PBKDF2_ITERATIONS = 100_000;
     private static final byte[] SALT = "blockdb cluster tls 1".getBytes(US_ASCII);
     private static final byte[] PRIVATE_KEY_HEADER = DerEncoder.hex("302e020100300506032b657004220420");
     private static final byte[] PUBLIC_KEY_HEADER = DerEncoder.hex("302a300506032b6570032100");
@@ -67,7 +67,7 @@ public final class MemberTls {
     private static GrpcTlsConfig issue(ClusterSecret secret) {
         try {
             byte[] seed = SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256")
-                    .generateSecret(new PBEKeySpec(secret.characters(), SALT, ROUNDS, 256))
+                    .generateSecret(new PBEKeySpec(secret.characters(), SALT, PBKDF2_ITERATIONS, 256))
                     .getEncoded();
             KeyFactory keys = KeyFactory.getInstance("Ed25519");
             PrivateKey issuer = keys.generatePrivate(new PKCS8EncodedKeySpec(join(PRIVATE_KEY_HEADER, seed)));
@@ -84,7 +84,7 @@ public final class MemberTls {
         }
     }
 
-    /** The JDK does not derive an Ed25519 public key from a private one. */
+    /** Derives the Ed25519 public key from a private seed, for which the JDK has no API. */
     private static byte[] publicKey(byte[] seed) {
         Origin unused = new Origin("tls", LedgerId.of(new byte[LedgerId.LENGTH]));
         return SigningKey.of(seed).verifierKey(unused).publicKey();
@@ -99,7 +99,7 @@ public final class MemberTls {
     private static X509Certificate certificate(PublicKey subject, PrivateKey issuer) throws GeneralSecurityException {
         byte[] serial = new byte[16];
         new SecureRandom().nextBytes(serial);
-        // Positive, and never with a leading zero.
+        // DER requires a positive serial number without a leading zero byte.
         serial[0] = (byte) ((serial[0] & 0x7f) | 0x40);
         byte[] content = DerEncoder.value(
                 DerEncoder.SEQUENCE,
@@ -125,7 +125,7 @@ public final class MemberTls {
                 CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(certificate));
     }
 
-    /** Trusts what one key signed. */
+    /** Trusts any certificate that one issuer key has signed, without checking its name or validity period. */
     private static final class SingleIssuerTrustManager extends X509ExtendedTrustManager {
         private final PublicKey issuer;
 
@@ -181,7 +181,7 @@ public final class MemberTls {
         }
     }
 
-    /** Shows the same certificate to everybody. */
+    /** Presents the same certificate to every peer. */
     private static final class SingleKeyManager extends X509ExtendedKeyManager {
         private static final String ALIAS = "member";
 
@@ -218,7 +218,10 @@ public final class MemberTls {
             return ALIAS;
         }
 
-        /** The JDK asks once for each type of key. This key has the type EC. */
+        /**
+         * Returns the alias only for the key type EC, which this key has. The JDK calls this method once for each key
+         * type.
+         */
         @Override
         public @Nullable String chooseEngineServerAlias(String type, Principal[] issuers, SSLEngine engine) {
             return type.contains("EC") ? ALIAS : null;

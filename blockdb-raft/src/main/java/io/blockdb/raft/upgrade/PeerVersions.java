@@ -18,36 +18,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers which servers run a release that knows the current rules for conditions. Servers tell each other what they
- * know, so a server also learns of one that is down. The file {@code UPGRADED} keeps their ids in Raft over a restart,
- * one on each line.
+ * Tracks which servers are <i>upgraded</i>, which means that their release evaluates write conditions by the current
+ * rules, and which feature version each supports. Servers gossip the upgraded peer IDs, so a server also learns about
+ * one that is down. The file {@code UPGRADED} persists those IDs, one per line.
  *
- * <p>A server of a release after 0.3.0 is listed a second time, with a suffix. Release 0.3.0 takes that for the id of a
- * stranger.
+ * <p>A server of a release after 0.3.0 is listed a second time, with a suffix. Release 0.3.0 treats that as the ID of
+ * an unknown server.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class PeerVersions {
     private static final Logger LOG = LoggerFactory.getLogger(PeerVersions.class);
 
-    /** Follows the id of a server that can decide a range without counting its deleted keys. */
+    /**
+     * The suffix after the peer ID of a server that can evaluate a range condition without counting the range's deleted
+     * keys.
+     */
     private static final String SKIPS_DELETED_KEYS = "+deleted-keys";
 
     private final Path file;
 
-    /** For each id in Raft, with or without the suffix, of which anything is known, whether that server is upgraded. */
+    /**
+     * Whether a server is upgraded, keyed by its Raft peer ID, and whether it skips deleted keys, keyed by that ID with
+     * the suffix. Unknown servers are absent.
+     */
     private final Map<String, Boolean> upgraded = new ConcurrentHashMap<>();
 
-    /** The level of the rules that each server has said it knows, since this process started. */
+    /** The highest feature version that each server has reported since this process started, keyed by Raft peer ID. */
     private final Map<String, Integer> levels = new ConcurrentHashMap<>();
 
-    /** The same by address, for the servers that have answered while they were no members. */
+    /** The feature versions of the servers that responded while they were not members, keyed by Raft address. */
     private final Map<String, Integer> levelsOfNewcomers = new ConcurrentHashMap<>();
 
     public PeerVersions(Path directory) throws IOException {
         this.file = directory.resolve("UPGRADED");
         if (Files.exists(file)) {
-            // A damaged line names no server, so it does no harm.
+            // A corrupt line matches no peer ID, so it is harmless.
             new String(Files.readAllBytes(file), UTF_8).lines().forEach(id -> upgraded.put(id, true));
         }
     }
@@ -56,12 +62,15 @@ public final class PeerVersions {
         return upgraded.getOrDefault(server.getId().toString(), false);
     }
 
-    /** Whether a server is known to read proposals that do not count the deleted keys of their ranges. */
+    /** Returns whether a server is known to support proposals whose range conditions do not count deleted keys. */
     public boolean skipsDeletedKeys(RaftPeer server) {
         return upgraded.getOrDefault(server.getId() + SKIPS_DELETED_KEYS, false);
     }
 
-    /** What a server tells others as {@link MemberInfo#upgraded}: about itself, and what it knows of some members. */
+    /**
+     * Returns the list to report as {@link MemberInfo#upgraded}: this server's own ID, and those of {@code others} that
+     * are known to be upgraded.
+     */
     List<String> announcement(String ownId, List<RaftPeer> others) {
         Stream<String> known = others.stream()
                 .flatMap(peer -> listed(peer.getId().toString()))
@@ -73,12 +82,18 @@ public final class PeerVersions {
         return Stream.of(id, id + SKIPS_DELETED_KEYS);
     }
 
-    /** The highest level of the rules that a server knows; 0 if it has not answered yet. */
+    /**
+     * Returns the highest feature version that a server supports, or 0 if it has not responded since this process
+     * started.
+     */
     int levelOf(RaftPeer server) {
         return levels.getOrDefault(server.getId().toString(), 0);
     }
 
-    /** The addresses at which a server without a level may be about to join. */
+    /**
+     * Returns the Raft addresses of the non-members that reported a feature version below {@code level}, and may be
+     * about to join.
+     */
     List<String> newcomersBelow(int level) {
         return levelsOfNewcomers.entrySet().stream()
                 .filter(each -> each.getValue() < level)
@@ -90,7 +105,9 @@ public final class PeerVersions {
         levelsOfNewcomers.remove(address);
     }
 
-    /** Takes note of a server's answer. What a server says of itself counts more than what others say of it. */
+    /**
+     * Records the versions in a server's status. A server's report about itself overrides what others report about it.
+     */
     public synchronized void recordPeer(MemberInfo server) {
         String id = server.details().peerId();
         List<String> named = server.upgraded();

@@ -25,79 +25,85 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 
 /**
- * Keeps the current rules for conditions away from members of an older release. The gate is open once all members are
- * known to be upgraded. Until then, this member proposes its batches {@link Batch#byFormerRules by the former rules}.
+ * Keeps this member's proposals readable by members of older releases, during a rolling upgrade. The gate is open once
+ * all members are known to evaluate write conditions by the current rules. Until then, this member proposes its batches
+ * {@link Batch#byFormerRules by the former rules}, in which conditions see neither erasures nor permissions.
  *
- * <p>Release 0.3.0 knows those rules, but {@link Batch#countingDeletedKeys counts the deleted keys} of a range. A batch
- * is freed from that only if it has many, and if all members are newer. So a cluster without such batches can still go
- * back to 0.3.0.
+ * <p>Release 0.3.0 has the current rules, but {@link Batch#countingDeletedKeys counts the deleted keys} of a range
+ * against the limit on conditions. A batch is exempted from that only if it has many deleted keys and all members are
+ * newer. A cluster without such batches can therefore still downgrade to 0.3.0.
  *
- * <p>The gate only keeps older members running. That all members decide alike does not depend on it: each batch names
- * its rules, and an older member stops at one that it cannot read ({@link ProposalCodec}).
+ * <p>The gate only keeps older members running, and determinism does not depend on it. Each batch states its rules, and
+ * an older member stops at a batch that it cannot decode ({@link ProposalCodec}).
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class RulesVersionGate {
     private final ReplicationGroup group;
-    private final AwaitedCommits leading;
+    private final AwaitedCommits awaitedCommits;
     private final PeerDirectory peerDirectory;
     private final PeerVersions peerVersions;
-    private final Supplier<RulesVersionGate> cluster;
+    private final Supplier<RulesVersionGate> clusterGate;
     private final Supplier<BlockDb> database;
 
-    /** The members for whose answer a write has waited. Later writes do not wait for them again. */
-    private final Set<RaftPeerId> awaited = ConcurrentHashMap.newKeySet();
+    /** The members whose release has already been requested once. Later writes do not wait for their response again. */
+    private final Set<RaftPeerId> alreadyQueried = ConcurrentHashMap.newKeySet();
 
-    /** @param cluster the gate of shard 0. A shard needs that one too, because it may move to any member */
+    /**
+     * Creates the gate for one replica.
+     *
+     * @param clusterGate supplies the gate of shard 0. Other shards also consult that gate, because they may move to
+     *     any member
+     */
     public RulesVersionGate(
             ReplicationGroup group,
-            AwaitedCommits leading,
+            AwaitedCommits awaitedCommits,
             PeerDirectory peerDirectory,
             PeerVersions peerVersions,
-            Supplier<RulesVersionGate> cluster,
+            Supplier<RulesVersionGate> clusterGate,
             Supplier<BlockDb> database) {
         this.group = group;
-        this.leading = leading;
+        this.awaitedCommits = awaitedCommits;
         this.peerDirectory = peerDirectory;
         this.peerVersions = peerVersions;
-        this.cluster = cluster;
+        this.clusterGate = clusterGate;
         this.database = database;
     }
 
-    /** The other members, with those that are joining or leaving. */
+    /** Returns the other members, including those that are joining or leaving. */
     private Stream<RaftPeer> others() {
         return Stream.concat(
                         group.currentAndFormerPeers().stream(),
-                        leading.followers().stream().map(AwaitedCommits.Follower::peer))
+                        awaitedCommits.followers().stream().map(AwaitedCommits.Follower::peer))
                 .filter(peer -> !group.isSelf(peer));
     }
 
-    /** The other members that are not known to be upgraded. */
+    /** Returns the other members that are not known to be upgraded. */
     private List<RaftPeer> unconfirmedPeers() {
         return others().filter(peer -> !peerVersions.isUpgraded(peer)).toList();
     }
 
     /**
-     * Checks that all members could apply a level of the rules. One that is down counts with its last answer. Takes up
-     * to a second.
+     * Checks that all members support a feature version. An unreachable member counts with its last response. Blocks
+     * for up to a second.
      *
-     * @throws RefusedException if a member runs an older release, or has not said which
+     * @throws RefusedException if a member runs an older release, or has never reported its version
      */
     public void requireLevel(int level) {
         if (level <= MemberInfo.UNSAID_LEVEL) {
             return;
         }
-        List<RaftPeer> asked = others().toList();
-        Set<String> answered =
+        List<RaftPeer> peers = others().toList();
+        Set<String> responded =
                 peerDirectory.fetchAll().stream().map(MemberInfo::nodeId).collect(Collectors.toSet());
-        for (RaftPeer peer : asked) {
+        for (RaftPeer peer : peers) {
             if (peerVersions.levelOf(peer) < level) {
                 String name = Voter.nameOf(peer.getId());
                 throw new RefusedException(
                         RefusedException.Reason.OLDER_MEMBER,
                         List.of(),
                         "this needs level " + level + " of the rules on every member, but '" + name + "' "
-                                + (answered.contains(name)
+                                + (responded.contains(name)
                                         ? "runs an older release of BlockDB. Upgrade it"
                                         : "does not answer, and may run an older release. Start or remove it")
                                 + ", and try again; nothing was written");
@@ -105,16 +111,22 @@ public final class RulesVersionGate {
         }
     }
 
-    /** Whether all members have last said that they know a level of the rules, and no older server waits to join. */
+    /**
+     * Returns whether all members have last reported support for a feature version, and no older server is waiting to
+     * join.
+     */
     public boolean allKnow(int level) {
         return !group.peers().isEmpty()
                 && others().allMatch(peer -> peerVersions.levelOf(peer) >= level)
                 && (group.shard() == 0
                         ? !awaitsOlderServer(level)
-                        : cluster.get().allKnow(level));
+                        : clusterGate.get().allKnow(level));
     }
 
-    /** A new cluster serves once a majority has joined. A higher level would lock the other founders out. */
+    /**
+     * Returns whether a reachable non-member supports only a lower feature version. A new cluster serves once a
+     * majority has joined, and raising the version then would lock out the remaining founders.
+     */
     private boolean awaitsOlderServer(int level) {
         for (String address : peerVersions.newcomersBelow(level)) {
             MemberInfo server = peerDirectory.infoAt(address);
@@ -126,34 +138,42 @@ public final class RulesVersionGate {
         return false;
     }
 
-    /** Whether all members know the current rules. Waits up to a second for a member that was never asked. */
+    /**
+     * Returns whether all members are known to evaluate conditions by the current rules. Blocks for up to a second if a
+     * member has never been queried.
+     */
     public boolean isOpen() {
         List<RaftPeer> unconfirmed = unconfirmedPeers();
-        if (!unconfirmed.isEmpty() && !unconfirmed.stream().allMatch(peer -> awaited.contains(peer.getId()))) {
+        if (!unconfirmed.isEmpty() && !unconfirmed.stream().allMatch(peer -> alreadyQueried.contains(peer.getId()))) {
             tick();
             unconfirmed = unconfirmedPeers();
         }
         return !group.peers().isEmpty()
                 && unconfirmed.isEmpty()
-                && (group.shard() == 0 || cluster.get().isOpen());
+                && (group.shard() == 0 || clusterGate.get().isOpen());
     }
 
-    /** Whether all members are known to be newer than 0.3.0. Does not ask: members do that every few seconds. */
+    /**
+     * Returns whether all members are known to run a release after 0.3.0. Uses only cached responses, which are
+     * refreshed every few seconds.
+     */
     public boolean allSkipDeletedKeys() {
         return others().allMatch(peerVersions::skipsDeletedKeys)
-                && (group.shard() == 0 || cluster.get().allSkipDeletedKeys());
+                && (group.shard() == 0 || clusterGate.get().allSkipDeletedKeys());
     }
 
-    /** Asks the members again while one of them is not known to be upgraded. Takes up to a second. */
+    /** Queries the members again if any of them is not known to be upgraded. Blocks for up to a second. */
     public void tick() {
         List<RaftPeer> doubtful = unconfirmedPeers();
         if (!doubtful.isEmpty()) {
             List<MemberInfo> unused = peerDirectory.fetchAll();
-            doubtful.forEach(peer -> awaited.add(peer.getId()));
+            doubtful.forEach(peer -> alreadyQueried.add(peer.getId()));
         }
     }
 
-    /** As {@link MemberInfo#upgraded}, for the member with an id in Raft. */
+    /**
+     * Returns the list that this member, whose Raft peer ID is {@code ownId}, reports as {@link MemberInfo#upgraded}.
+     */
     public List<String> upgraded(String ownId) {
         return peerVersions.announcement(ownId, group.others());
     }
@@ -161,7 +181,7 @@ public final class RulesVersionGate {
     /**
      * Checks the release of a server that wants to join.
      *
-     * @throws MemberRefusedException if it would stop at the writes that the members make already
+     * @throws MemberRefusedException if the server could not apply the writes that the members already propose
      */
     public void admit(MemberInfo server) throws MemberRefusedException {
         if (server.level() < database.get().shard().level()
@@ -172,7 +192,10 @@ public final class RulesVersionGate {
         }
     }
 
-    /** The batches as all members can decide them. */
+    /**
+     * Returns the batches in a form that every member can evaluate. While the gate is closed, they use the former rules
+     * and lose their conditions on permissions.
+     */
     public List<Batch> pass(List<Batch> batches) throws IOException {
         if (batches.stream().noneMatch(ProposalCodec::dependsOnRules)) {
             return batches;
@@ -192,7 +215,7 @@ public final class RulesVersionGate {
             List<Condition> conditions = new ArrayList<>();
             for (Condition condition : batch.conditions()) {
                 if (!condition.isOnRights()) {
-                    conditions.add(former(condition));
+                    conditions.add(toFormerRules(condition));
                 }
             }
             List<byte[]> salts = IntStream.range(0, batch.operations().size())
@@ -205,8 +228,11 @@ public final class RulesVersionGate {
         return former;
     }
 
-    /** The former rules know an erased value by the sequence of its entry, and not by that of its erasure. */
-    private Condition former(Condition condition) throws IOException {
+    /**
+     * Translates a condition to the former rules, which identify an erased value by the sequence of its entry instead
+     * of the sequence of its erasure.
+     */
+    private Condition toFormerRules(Condition condition) throws IOException {
         BlockDb ledger = database.get();
         if (condition instanceof Condition.Unchanged unchanged
                 && !condition.table().isSystem()

@@ -14,24 +14,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings that protect the data from clients. Members tell each other theirs, so that one careless member does not
- * open the cluster.
+ * The authentication and audit settings that protect the data from clients. Cluster members exchange their policies and
+ * apply at least the majority's, so that one misconfigured member cannot expose the cluster.
  *
- * @param levels how strict each setting is, by its name; more is stricter. Each table of the log of reads has an entry
+ * @param levels the strictness of each setting, keyed by its path; a higher number is stricter. Each table in the read
+ *     audit log has its own entry
  */
 public record AccessPolicy(Map<String, Long> levels) {
-    /** Demands nothing. */
+    /** The empty policy, which requires nothing. */
     static final AccessPolicy NONE = new AccessPolicy(Map.of());
 
-    private static final String LOGGED = AuthSettings.AUDIT_READS.path() + "/";
-    private static final String ALL_LOGGED = LOGGED + AuthSettings.ALL_TABLES;
+    private static final String AUDITED_TABLE_PREFIX = AuthSettings.AUDIT_READS.path() + "/";
+    private static final String ALL_TABLES_AUDITED = AUDITED_TABLE_PREFIX + AuthSettings.ALL_TABLES;
 
-    /** Copies the map. */
+    /** Makes an immutable copy of the levels. */
     public AccessPolicy {
         levels = Map.copyOf(levels);
     }
 
-    /** The policy of a server's own settings. */
+    /** Returns the policy that a server's own settings define. */
     public static AccessPolicy of(SettingValues config) {
         Map<String, Long> levels = new HashMap<>();
         Stream.of(AuthSettings.ENABLED, AuthSettings.REQUIRE_AUTH_FOR_READS)
@@ -45,15 +46,16 @@ public record AccessPolicy(Map<String, Long> levels) {
         levels.put(
                 AuthSettings.SESSION_DURATION.path(),
                 -config.get(AuthSettings.SESSION_DURATION).toMillis());
-        config.get(AuthSettings.AUDIT_READS).forEach(table -> levels.put(LOGGED + table, 1L));
+        config.get(AuthSettings.AUDIT_READS).forEach(table -> levels.put(AUDITED_TABLE_PREFIX + table, 1L));
         return new AccessPolicy(levels);
     }
 
     /**
-     * What every member must apply. A setting is relaxed only as far as more than half of all members are known to
-     * allow. A member that has never answered, or that runs an older release, allows nothing and demands nothing.
+     * Returns the policy that every member must apply. A setting is relaxed only as far as more than half of all
+     * members are known to allow. A member that has never responded, or runs an older release, neither allows nor
+     * requires anything.
      *
-     * @return null until a majority has answered
+     * @return null until a majority of the members has responded
      */
     static @Nullable AccessPolicy ofMajority(List<MemberStatus> members) {
         if (2
@@ -79,11 +81,14 @@ public record AccessPolicy(Map<String, Long> levels) {
                                 .sorted()
                                 .toList()
                                 .get(decisive)));
-        levels.entrySet().removeIf(entry -> entry.getKey().startsWith(LOGGED) && entry.getValue() == 0);
+        levels.entrySet().removeIf(entry -> entry.getKey().startsWith(AUDITED_TABLE_PREFIX) && entry.getValue() == 0);
         return new AccessPolicy(levels);
     }
 
-    /** The form in which members send it. It never changes. No table has a control character in its name. */
+    /**
+     * Encodes the policy for other members, as lines of a name, a tab and a level. This format must never change. It is
+     * unambiguous, because table names contain no control characters.
+     */
     String text() {
         return levels.entrySet().stream()
                 .map(entry -> entry.getKey() + "\t" + entry.getValue())
@@ -97,10 +102,11 @@ public record AccessPolicy(Map<String, Long> levels) {
     }
 
     private long level(String name) {
-        return levels.getOrDefault(name, name.startsWith(LOGGED) && levels.containsKey(ALL_LOGGED) ? 1L : 0L);
+        return levels.getOrDefault(
+                name, name.startsWith(AUDITED_TABLE_PREFIX) && levels.containsKey(ALL_TABLES_AUDITED) ? 1L : 0L);
     }
 
-    /** For each setting, the stricter value of two policies. */
+    /** Returns the policy that has, for each setting, the stricter value of this policy and {@code other}. */
     public AccessPolicy atLeast(AccessPolicy other) {
         Map<String, Long> stricter = new HashMap<>(levels);
         other.levels.forEach((name, level) -> stricter.merge(name, level, Math::max));
@@ -108,7 +114,8 @@ public record AccessPolicy(Map<String, Long> levels) {
     }
 
     /**
-     * Says which settings are weaker than those of the majority, or that only a minority authenticates. Names no table.
+     * Returns a warning if some of these settings are weaker than the majority's, or if only a minority of the members
+     * authenticates, and otherwise an empty string. The warning names no table.
      */
     public String weakness(AccessPolicy majority) {
         if (isOn(AuthSettings.ENABLED) && !majority.equals(NONE) && !majority.isOn(AuthSettings.ENABLED)) {
@@ -117,7 +124,7 @@ public record AccessPolicy(Map<String, Long> levels) {
         }
         String weaker = majority.levels.keySet().stream()
                 .filter(name -> level(name) < majority.level(name))
-                .map(name -> name.startsWith(LOGGED) ? AuthSettings.AUDIT_READS.path() : name)
+                .map(name -> name.startsWith(AUDITED_TABLE_PREFIX) ? AuthSettings.AUDIT_READS.path() : name)
                 .distinct()
                 .sorted()
                 .collect(Collectors.joining(", "));
@@ -127,26 +134,26 @@ public record AccessPolicy(Map<String, Long> levels) {
                         + weaker;
     }
 
-    /** The value of a switch. */
+    /** Returns this policy's value for a boolean setting. */
     public boolean isOn(Setting<Boolean> setting) {
         return level(setting.path()) != 0;
     }
 
-    /** The value of a number. */
+    /** Returns this policy's value for an integer setting. */
     public int number(Setting<Integer> setting) {
         return (int) Math.abs(level(setting.path()));
     }
 
-    /** The value of a time. */
+    /** Returns this policy's value for a duration setting. */
     public Duration time(Setting<Duration> setting) {
         return Duration.ofMillis(Math.abs(level(setting.path())));
     }
 
-    /** The value of {@link AuthSettings#AUDIT_READS}. */
+    /** Returns the tables whose reads this policy audits ({@link AuthSettings#AUDIT_READS}). */
     public Set<String> loggedTables() {
         return levels.keySet().stream()
-                .filter(name -> name.startsWith(LOGGED))
-                .map(name -> name.substring(LOGGED.length()))
+                .filter(name -> name.startsWith(AUDITED_TABLE_PREFIX))
+                .map(name -> name.substring(AUDITED_TABLE_PREFIX.length()))
                 .collect(Collectors.toSet());
     }
 }

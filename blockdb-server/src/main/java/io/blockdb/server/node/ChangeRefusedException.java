@@ -3,7 +3,10 @@ package io.blockdb.server.node;
 import io.blockdb.service.ErrorCode;
 import java.io.IOException;
 
-/** The members of a cluster cannot be changed as asked. Nothing was changed. */
+/**
+ * Signals that a request to add or remove a cluster member was rejected, and changed no membership. A server that was
+ * invited but did not join in time may still join later.
+ */
 public final class ChangeRefusedException extends IOException implements ErrorCode.Source {
     private static final long serialVersionUID = 1L;
 

@@ -5,32 +5,35 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * What is wrong with a cluster, and how much more it can take.
+ * The problems of a cluster, and how many more member failures it can tolerate.
  *
  * @param problems empty if every shard has a leader and every replica makes progress
  * @param available whether every shard has a leader
- * @param lossesSurvived how many more members may fail, whichever they are, before a shard has no majority
+ * @param lossesSurvived how many more members may fail, whichever they are, before some shard loses its quorum
  */
 public record ClusterHealth(List<Problem> problems, boolean available, int lossesSurvived) {
-    /** A server that belongs to no cluster. */
+    /** The health of a standalone server that has no problem. */
     static final ClusterHealth ALONE = new ClusterHealth(List.of(), true, 0);
 
     /**
-     * One fault.
+     * One problem of a shard or a member.
      *
-     * @param shard 0 if the cluster has one ledger
-     * @param member empty if the fault is that of the whole shard
+     * @param shard the shard's number; 0 in an unsharded cluster
+     * @param member the member's node ID; empty if the problem concerns the whole shard
      */
     public record Problem(int shard, String member, String reason) {}
 
-    /** Copies the list. */
+    /** Makes an immutable copy of the problems. */
     public ClusterHealth {
         problems = List.copyOf(problems);
     }
 
-    /** Adds a member that does not serve, unless the problems already explain that. Its replicas may look well. */
+    /**
+     * Returns this health with a problem added for a member that does not serve, unless an existing problem explains
+     * that. Such a member's replicas may look healthy.
+     */
     public ClusterHealth withUnready(String member, String reason) {
-        // Without a leader no member serves, so the problem of any member explains it.
+        // Without a leader no member serves, so a problem of any member is enough explanation.
         if (problems.stream()
                 .map(Problem::member)
                 .anyMatch(named -> available ? named.equals(member) : !named.isEmpty())) {
@@ -41,16 +44,16 @@ public record ClusterHealth(List<Problem> problems, boolean available, int losse
         return new ClusterHealth(all, available, Math.max(0, lossesSurvived - 1));
     }
 
-    /** The problems in one line. A member that has the same problem in several shards is named once. */
+    /** Formats the problems as one line. A member that has the same problem in several shards is named once. */
     public String text(boolean sharded) {
         return problems.stream()
                 .map(problem -> new Problem(0, problem.member(), problem.reason()))
                 .distinct()
-                .map(kind -> place(kind, sharded) + ": " + kind.reason())
+                .map(kind -> location(kind, sharded) + ": " + kind.reason())
                 .collect(Collectors.joining("; "));
     }
 
-    private String place(Problem kind, boolean sharded) {
+    private String location(Problem kind, boolean sharded) {
         if (!sharded) {
             return kind.member().isEmpty() ? "the cluster" : kind.member();
         }

@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Works out the {@link ClusterHealth} from what the members have said. */
+/** Derives the {@link ClusterHealth} from the status that the members have reported. */
 final class ClusterHealthBuilder {
     private static final String NO_LEADER = "it has no leader. Start the members that are missing, or see"
             + " 'blockdb-cli cluster recover --help' if they are lost";
@@ -35,9 +35,9 @@ final class ClusterHealthBuilder {
         policy = Objects.requireNonNullElse(AccessPolicy.ofMajority(members), AccessPolicy.NONE);
     }
 
-    /** Of a cluster with one ledger. */
+    /** Returns the health of an unsharded cluster. */
     static ClusterHealth of(List<MemberStatus> members) {
-        ClusterHealthBuilder survey = new ClusterHealthBuilder(members);
+        ClusterHealthBuilder builder = new ClusterHealthBuilder(members);
         Map<String, String> voters = new TreeMap<>();
         boolean hasLeader = members.stream().anyMatch(member -> member.role().equals("LEADER"));
         for (MemberStatus member : members) {
@@ -45,28 +45,28 @@ final class ClusterHealthBuilder {
                     hasLeader && member.problem().isEmpty() && member.leaderId().isEmpty();
             voters.put(member.nodeId(), unled ? NOT_REACHED : member.problem());
         }
-        survey.add(0, hasLeader, voters);
-        return survey.result();
+        builder.add(0, hasLeader, voters);
+        return builder.result();
     }
 
-    /** Of a cluster with shards. */
+    /** Returns the health of a sharded cluster. */
     static ClusterHealth of(List<MemberStatus> members, ClusterTopology topology, int shards, int replicationFactor) {
-        ClusterHealthBuilder survey = new ClusterHealthBuilder(members);
+        ClusterHealthBuilder builder = new ClusterHealthBuilder(members);
         int wanted = Math.min(replicationFactor, topology.members().size());
         for (int shard = 0; shard < shards; shard++) {
             Map<String, String> voters = new TreeMap<>();
             for (Voter voter : topology.voters(shard)) {
-                voters.put(voter.nodeId(), survey.problem(topology, shard, voter));
+                voters.put(voter.nodeId(), builder.problem(topology, shard, voter));
             }
-            survey.add(shard, topology.leader(shard) != null, voters);
+            builder.add(shard, topology.leader(shard) != null, voters);
             if (!voters.isEmpty() && voters.size() < wanted) {
-                survey.problems.add(new Problem(
+                builder.problems.add(new Problem(
                         shard,
                         "",
                         "it has " + voters.size() + " of " + wanted + " replicas: see 'cluster balance --plan'"));
             }
         }
-        return survey.result();
+        return builder.result();
     }
 
     private String problem(ClusterTopology topology, int shard, Voter voter) {
@@ -81,7 +81,11 @@ final class ClusterHealthBuilder {
         return server == null || server.reachable() ? MemberStatus.SILENT : server.problem();
     }
 
-    /** @param voters the problem of each, or an empty text */
+    /**
+     * Adds the problems of one shard, and updates the cluster's availability and failure tolerance.
+     *
+     * @param voters each voter's problem, keyed by node ID; an empty string for a healthy voter
+     */
     private void add(int shard, boolean hasLeader, Map<String, String> voters) {
         int first = problems.size();
         List<String> working = new ArrayList<>();
@@ -105,7 +109,7 @@ final class ClusterHealthBuilder {
         available &= hasLeader;
         if (!hasLeader && working.size() < majority) {
             problems.add(first, new Problem(shard, "", NO_LEADER));
-        } else if (!hasLeader) { // A recovery would do harm here.
+        } else if (!hasLeader) { // A quorum is running, so do not suggest a recovery.
             problems.add(first, new Problem(shard, "", "it has no leader"));
             working.forEach(member -> problems.add(new Problem(shard, member, ELECTING)));
         }

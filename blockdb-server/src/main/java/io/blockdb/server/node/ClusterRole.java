@@ -1,12 +1,13 @@
 package io.blockdb.server.node;
 
 /**
- * What a member knows of its place in the cluster without asking the others.
+ * A member's role in its cluster and its replication counters, from local state only.
  *
- * @param leads whether it is the leader
- * @param hasLeader whether it knows a leader
- * @param lagMillis how long ago it had applied everything that was committed; {@link Long#MAX_VALUE} if it never had
- * @param reconnects how often its watchdog has opened new connections
- * @param restarts how often its watchdog has restarted Raft
+ * @param leads whether the member is the leader
+ * @param hasLeader whether a leader is known to it
+ * @param lagMillis the time since it was last known to have applied every committed entry; {@link Long#MAX_VALUE} if it
+ *     never was
+ * @param reconnects how many times its stall watchdog has reopened the connections
+ * @param restarts how many times its stall watchdog has restarted Raft
  */
 public record ClusterRole(boolean leads, boolean hasLeader, long lagMillis, long reconnects, long restarts) {}

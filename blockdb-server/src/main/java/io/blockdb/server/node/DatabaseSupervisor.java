@@ -27,79 +27,86 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens a database, and opens it again after a write or sync of its ledger has failed, or if its index is damaged.
- *
+ * Opens a standalone server's database, and reopens it after a failed ledger write or fsync, or if its index is
+ * corrupt. Reopening has three steps:
  * <ol>
- *   <li>The database stays open for reading until the disk accepts writes again. {@link DiskProbe} checks that at once,
- *       and then at growing intervals.
- *   <li>The database is closed and opened. Until the end of the ledger is checked and indexed, nothing can be read.
+ *   <li>The database stays open for reads until the disk accepts writes again. {@link DiskProbe} checks that
+ *       immediately, and then with exponential backoff.
+ *   <li>The database is closed and opened. Nothing can be read until the end of the ledger is checked and indexed.
  *   <li>If the database cannot be opened for writing, it is opened read-only, and these steps are repeated.
  * </ol>
  *
- * <p>A damaged ledger is opened read-only and stays so, because only a person can repair it. A database that has lost
- * its lock is closed, and stays so. A database that was restored to the past stays open for reading until its mark is
- * deleted.
+ * <p>A corrupt ledger stays read-only, because only an operator can repair it. A database that has lost its directory
+ * lock is closed permanently. A database that was restored to a past point in time stays read-only until its marker
+ * file is deleted.
  *
- * <p>Threading: a thread of its own opens and closes the database. All methods may be called from any thread.
+ * <p>Threading: thread-safe. A dedicated thread opens and reopens the database.
  */
 final class DatabaseSupervisor {
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseSupervisor.class);
 
-    /**
-     * How often to check whether the database still accepts writes. Failures in the background are not reported
-     * otherwise.
-     */
+    /** How often the database is polled for a write failure. Nothing else reports the failures of background writes. */
     private static final long WATCH_MILLIS = 1_000;
 
-    /** A database that fails again within this time is not opened again at once. */
-    private static final long STEADY_NANOS = TimeUnit.MINUTES.toNanos(1);
+    /** How long the database must stay open before the reopening backoff is reset. */
+    private static final long BACKOFF_RESET_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** Free space that opening needs: it may write the last block again, a manifest and records. */
-    private static final long ROOM_TO_OPEN = 1 << 20;
+    /**
+     * The free bytes, beyond the disk reserve, that opening needs. It may rewrite the last block, and write a manifest
+     * and other small records.
+     */
+    private static final long FREE_BYTES_TO_OPEN = 1 << 20;
 
     private final Path directory;
     private final Options options;
     private final boolean authenticates;
     private final DiskProbe probe;
     private final ScheduledThreadPoolExecutor thread;
-    private final CompletableFuture<BlockDb> first = new CompletableFuture<>();
+    private final CompletableFuture<BlockDb> firstOpening = new CompletableFuture<>();
 
     /** The open database; null while there is none. */
     private volatile @Nullable BlockDb db;
 
-    /** Why there is no database, or only a read-only one; empty if it accepts writes. */
-    private volatile String trouble = "the database is being opened";
+    /** Why the database is closed or read-only; empty if it accepts writes. */
+    private volatile String failureReason = "the database is being opened";
 
-    /** Whether the database was opened read-only, and opening it for writing must be tried again. */
-    private volatile boolean retry;
+    /** Whether the database was opened read-only as a fallback, so that opening it for writing must be retried. */
+    private volatile boolean retryWritable;
 
     private final AtomicLong openings = new AtomicLong();
     private volatile String ledgerId = "";
     private volatile boolean stopped;
     private volatile boolean lockLost;
 
-    /** Whether another attempt to open the database is scheduled. */
-    private final AtomicBoolean asked = new AtomicBoolean();
+    /** Whether an attempt to reopen the database is scheduled or running. */
+    private final AtomicBoolean reopenScheduled = new AtomicBoolean();
 
-    /** Only the supervisor's thread uses this and the following fields. */
+    /**
+     * The delay between attempts to reopen. This field and the following ones are confined to the supervisor's thread.
+     */
     private final ReopenBackoff backoff = new ReopenBackoff();
 
     private long openedNanos = System.nanoTime();
 
-    /** The database is not opened again before this time. */
+    /** The {@code System.nanoTime()} before which the database is not reopened. */
     private long notBeforeNanos = openedNanos;
 
-    /** @param authenticates whether the server does */
+    /**
+     * Creates a supervisor without opening the database.
+     *
+     * @param authenticates whether the server authenticates its clients
+     */
     DatabaseSupervisor(Path directory, Options options, boolean authenticates) {
         this.authenticates = authenticates;
         this.directory = directory;
         this.options = options.withOpeningCancelled(() -> stopped);
-        this.probe = new DiskProbe(options.environment().fileSystem(), directory, options.diskReserve() + ROOM_TO_OPEN);
+        this.probe = new DiskProbe(
+                options.environment().fileSystem(), directory, options.diskReserve() + FREE_BYTES_TO_OPEN);
         this.thread = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("blockdb-supervisor"));
         thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
-    /** Starts to open the database, and returns at once. */
+    /** Starts opening the database in the background. */
     @SuppressWarnings("FutureReturnValueIgnored") // The task throws nothing, and ends with the thread.
     void start() {
         thread.execute(this::openFirst);
@@ -116,7 +123,7 @@ final class DatabaseSupervisor {
         try {
             for (; ; ) {
                 try {
-                    first.get();
+                    firstOpening.get();
                     return;
                 } catch (InterruptedException e) {
                     interrupted = true;
@@ -134,33 +141,39 @@ final class DatabaseSupervisor {
         }
     }
 
-    /** Completes when the first attempt to open the database has ended. */
+    /** Returns a future that completes when the first attempt to open the database has ended. */
     CompletableFuture<?> opened() {
-        return first.copy();
+        return firstOpening.copy();
     }
 
-    /** The database that is open, or null. */
+    /** Returns the open database, or null while there is none. */
     @Nullable
     BlockDb currentDatabase() {
         return db;
     }
 
-    /** Why there is no database, or only a read-only one; empty if it accepts writes. */
+    /** Returns why the database is closed or read-only, or an empty string if it accepts writes. */
     String failureReason() {
-        return trouble;
+        return failureReason;
     }
 
-    /** How often the database was opened, plus how often it was closed to be opened again. */
+    /**
+     * Returns a counter that is incremented each time the database is opened, and each time it is closed after a
+     * failure.
+     */
     long openings() {
         return openings.get();
     }
 
-    /** Id of the ledger in hex, empty before the database was opened once. */
+    /** Returns the ledger's ID in hex, or an empty string before the database was first opened. */
     String ledgerId() {
         return ledgerId;
     }
 
-    /** Whether the database was closed for good, because its directory may have another writer. */
+    /**
+     * Returns whether the database was closed permanently because it lost its directory lock, so that another process
+     * may be writing there.
+     */
     boolean hasLostLock() {
         return lockLost;
     }
@@ -172,41 +185,41 @@ final class DatabaseSupervisor {
     private void openFirst() {
         try {
             BlockDb opened = open();
-            first.complete(opened);
-            if (retry) {
+            firstOpening.complete(opened);
+            if (retryWritable) {
                 scheduleOpen(backoff.next());
             }
         } catch (IOException | RuntimeException | Error e) {
-            trouble = "the database cannot be opened: " + FileErrorText.text(e);
-            first.completeExceptionally(e);
+            failureReason = "the database cannot be opened: " + FileErrorText.text(e);
+            firstOpening.completeExceptionally(e);
         }
     }
 
     /**
      * Opens the database for writing, or read-only if that fails.
      *
-     * @throws IOException if both fail, or there is no database that can be served
+     * @throws IOException if both attempts fail, or the directory has no database that can be served
      */
     private BlockDb open() throws IOException {
         try {
-            // A database that has vanished under a running server must not become an empty one.
+            // When reopening, never create: a database that has vanished must not be replaced by an empty one.
             BlockDb opened = BlockDb.open(directory, ledgerId.isEmpty() ? options : options.withCreateIfMissing(false));
             opened.shard().reportAuthentication(authenticates);
-            retry = false;
+            retryWritable = false;
             publish(opened, "");
             return opened;
         } catch (NotADatabaseException
                 | NoDatabaseException
                 | DatabaseInUseException
                 | UnsupportedFormatException
-                | OpeningCancelledException refused) {
-            throw refused;
-        } catch (CorruptionException damaged) {
-            LOG.error("{} is corrupt and is served read-only: {}", directory, damaged.getMessage());
+                | OpeningCancelledException rejected) {
+            throw rejected;
+        } catch (CorruptionException corruption) {
+            LOG.error("{} is corrupt and is served read-only: {}", directory, corruption.getMessage());
             return openForReading(
                     false,
-                    damaged,
-                    "the ledger is damaged: " + damaged.getMessage()
+                    corruption,
+                    "the ledger is damaged: " + corruption.getMessage()
                             + "; stop the server, and see 'blockdb-cli verify' and 'restore'");
         } catch (IOException failed) {
             LOG.error("{} cannot be opened for writing: {}", directory, FileErrorText.text(failed));
@@ -220,7 +233,7 @@ final class DatabaseSupervisor {
     private BlockDb openForReading(boolean again, IOException cause, String why) throws IOException {
         try {
             BlockDb opened = BlockDb.open(directory, options.withReadOnly(true).withCreateIfMissing(false));
-            retry = again;
+            retryWritable = again;
             publish(opened, why);
             return opened;
         } catch (IOException | RuntimeException e) {
@@ -231,29 +244,29 @@ final class DatabaseSupervisor {
 
     private void publish(BlockDb opened, String why) {
         long now = System.nanoTime();
-        if (now - openedNanos > STEADY_NANOS) {
+        if (now - openedNanos > BACKOFF_RESET_NANOS) {
             backoff.reset();
         }
         openedNanos = now;
         notBeforeNanos = now + TimeUnit.MILLISECONDS.toNanos(backoff.next());
         LedgerId id = opened.engine().ledgerId();
         ledgerId = id == null ? "" : id.toString();
-        trouble = why;
+        failureReason = why;
         openings.incrementAndGet();
         db = opened;
     }
 
-    /** Opens the database again if a write has failed. Call this after any failure. */
+    /** Schedules a reopening if a write to the database has failed. Call this after any failure. */
     void reopenIfFailed() {
-        BlockDb held = db;
-        if (held != null && held.engine().writeFailure() != null && !stopped) {
+        BlockDb current = db;
+        if (current != null && current.engine().writeFailure() != null && !stopped) {
             scheduleOpen(0);
         }
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The task logs its own failures.
     private void scheduleOpen(long millis) {
-        if (!asked.compareAndSet(false, true)) {
+        if (!reopenScheduled.compareAndSet(false, true)) {
             return;
         }
         try {
@@ -265,26 +278,25 @@ final class DatabaseSupervisor {
 
     private void openAgain() {
         long wait = tryToOpen();
-        asked.set(false);
+        reopenScheduled.set(false);
         if (wait >= 0) {
             scheduleOpen(wait);
         }
     }
 
-    /**
-     * Opens the database again if necessary. Returns the milliseconds until the next attempt, or -1 if none is needed.
-     */
+    /** Reopens the database if necessary. Returns the milliseconds until the next attempt, or -1 if none is needed. */
     private long tryToOpen() {
-        BlockDb held = db;
-        Throwable failure = held == null ? null : held.engine().writeFailure();
-        if (stopped || lockLost || (held != null && failure == null && !retry)) {
+        BlockDb current = db;
+        Throwable failure = current == null ? null : current.engine().writeFailure();
+        if (stopped || lockLost || (current != null && failure == null && !retryWritable)) {
             return -1;
         }
         if (failure instanceof LockLostException) {
-            // Reads would be stale. Only the operator knows whether the directory now holds an older copy.
+            // Close permanently: reads could be stale, and only the operator can tell whether the directory now holds
+            // an older copy.
             LOG.error("{}", failure.getMessage());
             lockLost = true;
-            closeFailed(held, String.valueOf(failure.getMessage()));
+            closeFailed(current, String.valueOf(failure.getMessage()));
             return -1;
         }
         long early = notBeforeNanos - System.nanoTime();
@@ -295,19 +307,22 @@ final class DatabaseSupervisor {
             LOG.error("{} rejects writes after a write failure, and will be reopened", directory, failure);
         }
         try {
-            if (failure == null && held != null && isRestoredToThePast()) {
-                // Opening for writing would be refused again, and closing would interrupt the readers.
+            if (failure == null && current != null && isRestoredToThePast()) {
+                // Opening for writing would be rejected again, and closing would interrupt the readers.
                 return WATCH_MILLIS;
             }
             probe.check();
-            closeFailed(held, "the database is being opened again after a failed write");
+            closeFailed(current, "the database is being opened again after a failed write");
             open();
-            LOG.info("{} was opened again{}", directory, trouble.isEmpty() ? " and takes writes" : ": " + trouble);
-            return retry ? backoff.next() : -1;
+            LOG.info(
+                    "{} was opened again{}",
+                    directory,
+                    failureReason.isEmpty() ? " and takes writes" : ": " + failureReason);
+            return retryWritable ? backoff.next() : -1;
         } catch (IOException | RuntimeException e) {
             long wait = backoff.next();
             LOG.warn("{} cannot be reopened yet; retrying in {} ms: {}", directory, wait, FileErrorText.text(e));
-            trouble = "the database rejects writes until it can be reopened (retrying): " + FileErrorText.text(e);
+            failureReason = "the database rejects writes until it can be reopened (retrying): " + FileErrorText.text(e);
             return wait;
         }
     }
@@ -317,22 +332,25 @@ final class DatabaseSupervisor {
                 .isEmpty();
     }
 
-    /** Closes the database that accepts no more writes. Closing may report the same failure again. */
-    private void closeFailed(@Nullable BlockDb held, String why) {
-        if (held == null) {
+    /**
+     * Closes a database that no longer accepts writes. A failure is only logged, because closing may repeat the
+     * original one.
+     */
+    private void closeFailed(@Nullable BlockDb current, String why) {
+        if (current == null) {
             return;
         }
-        trouble = why;
+        failureReason = why;
         db = null;
         openings.incrementAndGet();
         try {
-            held.close();
+            current.close();
         } catch (IOException | RuntimeException e) {
             LOG.warn("{} was closed after a failure: {}", directory, FileErrorText.text(e));
         }
     }
 
-    /** Closes the database for good, and cancels an opening that is under way. */
+    /** Closes the database permanently, and cancels any opening that is in progress. */
     void close() throws IOException {
         stopped = true;
         thread.shutdown();
@@ -347,10 +365,10 @@ final class DatabaseSupervisor {
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
-        first.completeExceptionally(new UnavailableException("the server is stopping"));
-        BlockDb held = db;
-        if (held != null) {
-            held.close();
+        firstOpening.completeExceptionally(new UnavailableException("the server is stopping"));
+        BlockDb current = db;
+        if (current != null) {
+            current.close();
         }
     }
 }

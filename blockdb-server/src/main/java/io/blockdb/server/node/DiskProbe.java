@@ -8,10 +8,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Checks whether a disk accepts writes. This is done before a database that can still be read is closed and opened
- * again.
+ * Checks whether a disk accepts writes. The check precedes closing and reopening a database that can still serve reads.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class DiskProbe {
     private static final String FILE_NAME = "PROBE";
@@ -19,20 +18,24 @@ final class DiskProbe {
 
     private final FileSystem fileSystem;
     private final Volumes volumes;
-    private final long room;
+    private final long requiredFreeBytes;
 
-    /** @param room how many bytes must be free to open the database */
-    DiskProbe(FileSystem fileSystem, Path directory, long room) {
+    /**
+     * Creates a probe for the volumes of a data directory.
+     *
+     * @param requiredFreeBytes how many bytes must be free to open the database
+     */
+    DiskProbe(FileSystem fileSystem, Path directory, long requiredFreeBytes) {
         this.fileSystem = fileSystem;
         this.volumes = Volumes.of(fileSystem, directory);
-        this.room = room;
+        this.requiredFreeBytes = requiredFreeBytes;
     }
 
     /**
-     * Writes a little, syncs it and deletes it again, on each volume of the database.
+     * Writes, syncs and deletes a small file on each volume of the database.
      *
-     * @throws DiskFullException if there is too little room
-     * @throws IOException if the disk does not accept the write
+     * @throws DiskFullException if a volume has too little free space
+     * @throws IOException if a volume does not accept the write
      */
     void check() throws IOException {
         for (Path directory : volumes.directories()) {
@@ -42,8 +45,8 @@ final class DiskProbe {
 
     private void check(Path directory) throws IOException {
         long usable = fileSystem.usableSpace(directory);
-        if (usable < room) {
-            throw new DiskFullException(directory.toString(), usable, room);
+        if (usable < requiredFreeBytes) {
+            throw new DiskFullException(directory.toString(), usable, requiredFreeBytes);
         }
         Path file = directory.resolve(FILE_NAME);
         if (fileSystem.exists(file)) {

@@ -10,21 +10,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Refuses clients' writes while the free space is below a watermark. The watermark is higher than the engine's own
- * reserve, so the server still has room for what it writes itself: checkpoints and records of erasures. If the ledger
- * has a volume of its own, the watermark holds for both.
+ * Rejects client writes while the free disk space is below a watermark. The watermark is above the engine's own
+ * reserve, so the server still has space for its own writes: checkpoints and erasure records. If the ledger is on a
+ * separate volume, the watermark applies to both volumes.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class DiskSpaceMonitor {
-    /** How long a measured free space is used. Measuring takes microseconds, too much for each write. */
-    private static final long SEEN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    /**
+     * How long a measurement of the free space is cached. Measuring takes microseconds, which is too slow for every
+     * write.
+     */
+    private static final long CACHE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final Volumes volumes;
     private final long watermark;
 
-    /** When the free space was last measured. */
-    private final AtomicLong looked = new AtomicLong(System.nanoTime() - SEEN_NANOS);
+    /** The {@code System.nanoTime()} of the last measurement of the free space. */
+    private final AtomicLong measuredAtNanos = new AtomicLong(System.nanoTime() - CACHE_NANOS);
 
     private volatile Volumes.Space fullest;
 
@@ -34,12 +37,12 @@ final class DiskSpaceMonitor {
         this.watermark = watermark;
     }
 
-    /** Writes are refused below this number of free bytes; 0 if they never are. */
+    /** Returns the number of free bytes below which writes are rejected; 0 disables the check. */
     long watermark() {
         return watermark;
     }
 
-    /** The engine's figures, without the space that the watermark keeps free. */
+    /** Returns the engine's disk usage figures, with the free space reduced by what the watermark reserves. */
     DiskUse above(DiskUse use) throws IOException {
         return use.above(
                 volumes.areTwo()
@@ -57,8 +60,9 @@ final class DiskSpaceMonitor {
             return;
         }
         long now = System.nanoTime();
-        long before = looked.get();
-        if ((now - before >= SEEN_NANOS || fullest.usable() < watermark) && looked.compareAndSet(before, now)) {
+        long before = measuredAtNanos.get();
+        if ((now - before >= CACHE_NANOS || fullest.usable() < watermark)
+                && measuredAtNanos.compareAndSet(before, now)) {
             fullest = volumes.fullest();
         }
         Volumes.Space seen = fullest;

@@ -13,10 +13,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * A database that only this process writes. After a failed write, {@link DatabaseSupervisor} opens it again. While the
- * disk is nearly full, {@link DiskSpaceMonitor} refuses writes.
+ * The node of a standalone server, whose database only this process writes. {@link DatabaseSupervisor} reopens the
+ * database after a failed write, and {@link DiskSpaceMonitor} rejects writes while the disk is nearly full.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class EmbeddedNode extends LocalNode {
     private static final CompletableFuture<Void> CURRENT = CompletableFuture.completedFuture(null);
@@ -37,15 +37,15 @@ public final class EmbeddedNode extends LocalNode {
     }
 
     /**
-     * Starts to open the database, and returns at once. Nothing is served until it is open. {@link #awaitOpen} reports
-     * how that ended.
+     * Creates the node, and starts opening its database in the background. Nothing is served until the database is
+     * open. {@link #awaitOpen} reports the result.
      *
      * @param directory the data directory
-     * @param options how it is opened
-     * @param nodeId what this node is called
-     * @param address host and port of its HTTP interface
-     * @param watermark free space in bytes below which writes are refused; the engine's own reserve lies below it
-     * @param authenticates whether writers must log in. If not, a ledger with principals records a break
+     * @param options the options for opening the database
+     * @param nodeId this node's name
+     * @param address the host and port of its HTTP interface
+     * @param watermark the free space in bytes below which writes are rejected; it is above the engine's own reserve
+     * @param authenticates whether writers must log in. If not, a ledger that has principals gets a recording gap
      */
     public static EmbeddedNode start(
             Path directory, Options options, String nodeId, String address, long watermark, boolean authenticates) {
@@ -66,30 +66,36 @@ public final class EmbeddedNode extends LocalNode {
 
     @Override
     public BlockDb database() throws UnavailableException {
-        BlockDb held = supervisor.currentDatabase();
+        BlockDb current = supervisor.currentDatabase();
         if (supervisor.isStopped()) {
             throw new UnavailableException("the server is stopping");
         }
-        if (held == null) {
+        if (current == null) {
             throw new UnavailableException(supervisor.failureReason());
         }
-        return held;
+        return current;
     }
 
-    /** Tells a refused writer why the database is read-only. */
+    /**
+     * Schedules a reopening if needed, and adds the reason why the database is read-only to a rejected write's
+     * exception.
+     */
     @Override
     Throwable failed(Throwable failure) {
         supervisor.reopenIfFailed();
-        String trouble = supervisor.failureReason();
-        return failure instanceof ReadOnlyException && !trouble.isEmpty()
-                ? new ReadOnlyException(trouble, failure)
+        String failureReason = supervisor.failureReason();
+        return failure instanceof ReadOnlyException && !failureReason.isEmpty()
+                ? new ReadOnlyException(failureReason, failure)
                 : failure;
     }
 
-    /** The database was closed before the write began, so nothing was written. */
+    /**
+     * Returns a retryable error for a write that found the database closed, and so wrote nothing. Rethrows
+     * {@code failure} if the database was not closed.
+     */
     @Override
-    UnavailableException closed(BlockDb taken, IllegalStateException failure) {
-        if (supervisor.currentDatabase() == taken && !supervisor.isStopped()) {
+    UnavailableException closed(BlockDb used, IllegalStateException failure) {
+        if (supervisor.currentDatabase() == used && !supervisor.isStopped()) {
             throw failure;
         }
         return new UnavailableException("the database is being reopened: retry the request");
@@ -123,27 +129,27 @@ public final class EmbeddedNode extends LocalNode {
         if (supervisor.isStopped()) {
             return new NodeStatus(NodeStatus.State.STOPPED, "the server is stopping");
         }
-        BlockDb held = supervisor.currentDatabase();
-        String trouble = supervisor.failureReason();
-        if (held == null) {
+        BlockDb current = supervisor.currentDatabase();
+        String failureReason = supervisor.failureReason();
+        if (current == null) {
             return new NodeStatus(
-                    supervisor.hasLostLock() ? NodeStatus.State.STOPPED : NodeStatus.State.STARTING, trouble);
+                    supervisor.hasLostLock() ? NodeStatus.State.STOPPED : NodeStatus.State.STARTING, failureReason);
         }
-        Throwable failure = held.engine().writeFailure();
-        if (failure != null || !trouble.isEmpty()) {
+        Throwable failure = current.engine().writeFailure();
+        if (failure != null || !failureReason.isEmpty()) {
             return new NodeStatus(
                     NodeStatus.State.READ_ONLY,
-                    trouble.isEmpty()
+                    failureReason.isEmpty()
                             ? "a write failed, and the database is about to be opened again: " + failure
-                            : trouble);
+                            : failureReason);
         }
-        return writable(held);
+        return writable(current);
     }
 
     @Override
     public ClusterStatus cluster() {
-        BlockDb held = supervisor.isStopped() ? null : supervisor.currentDatabase();
-        LedgerPoint head = held == null ? null : held.engine().head();
+        BlockDb current = supervisor.isStopped() ? null : supervisor.currentDatabase();
+        LedgerPoint head = current == null ? null : current.engine().head();
         long height = head == null ? 0 : head.blocks() - 1;
         String headHash = head == null ? "" : head.lastHash().toString();
         return new ClusterStatus(
@@ -163,7 +169,7 @@ public final class EmbeddedNode extends LocalNode {
                         0,
                         0,
                         0,
-                        held != null && held.engine().pendingErasures() > 0,
+                        current != null && current.engine().pendingErasures() > 0,
                         "")),
                 height,
                 headHash);

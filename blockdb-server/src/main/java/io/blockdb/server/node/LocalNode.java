@@ -15,12 +15,16 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node whose database is open in this process. A subclass opens it, and says what a failed write means.
+ * The base class of nodes whose database is open in this process. A subclass opens the database, and translates write
+ * failures for the client.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 abstract class LocalNode implements Node {
-    /** The engine refuses writes of a usual size when it may write fewer bytes than this. */
+    /**
+     * The writable bytes below which the disk is reported as full, because the engine then rejects writes of a typical
+     * size.
+     */
     private static final long WRITABLE_MIN = 64 << 10;
 
     private final DiskSpaceMonitor disk;
@@ -33,16 +37,19 @@ abstract class LocalNode implements Node {
         return disk;
     }
 
-    /** A write that the caller waits for. */
+    /** A blocking write operation on a database. */
     private interface Write<T> {
         T on(BlockDb db) throws IOException;
     }
 
-    /** Called after each failed write. Returns the failure that the client gets. */
+    /** Translates the failure of a write into the exception that the client gets. Called after each failed write. */
     abstract Throwable failed(Throwable failure);
 
-    /** Returns the failure that the client gets if the database was closed before a write. */
-    abstract UnavailableException closed(BlockDb taken, IllegalStateException failure);
+    /**
+     * Returns the exception that the client gets if the database was closed before a write. Rethrows {@code failure} if
+     * it has another cause.
+     */
+    abstract UnavailableException closed(BlockDb used, IllegalStateException failure);
 
     @Override
     public final long watermark() {
@@ -59,21 +66,24 @@ abstract class LocalNode implements Node {
         return failure instanceof IllegalStateException e ? closed(written, e) : failed(failure);
     }
 
-    private <T> T waiting(Write<T> write) throws IOException {
-        BlockDb held = database();
+    private <T> T runWrite(Write<T> write) throws IOException {
+        BlockDb current = database();
         try {
-            return write.on(held);
+            return write.on(current);
         } catch (IOException e) {
-            throw failed(e) instanceof IOException told ? told : e;
+            throw failed(e) instanceof IOException translated ? translated : e;
         } catch (IllegalStateException e) {
-            throw closed(held, e);
+            throw closed(current, e);
         }
     }
 
-    /** Also works below the watermark: what must be erased must be erased. */
+    /**
+     * Erases a value, and waits until it is overwritten. An erasure may be obligatory, so it is allowed even below the
+     * disk watermark.
+     */
     @Override
     public Commit erase(TableName table, byte[] key, long sequence, String reason, String author) throws IOException {
-        return waiting(db -> {
+        return runWrite(db -> {
             Commit commit = db.erase(table, key, sequence, reason, author);
             db.awaitErased(commit);
             return commit;
@@ -83,17 +93,17 @@ abstract class LocalNode implements Node {
     @Override
     public ErasedRevisions eraseRevisions(
             TableName table, byte[] key, RevisionScope scope, String reason, String author) throws IOException {
-        return waiting(db -> db.eraseRevisions(table, key, scope, reason, author));
+        return runWrite(db -> db.eraseRevisions(table, key, scope, reason, author));
     }
 
     @Override
     public boolean reportStolenKey(String keyId, @Nullable Checkpoint kept, String author) throws IOException {
-        return waiting(db -> db.reportStolenKey(keyId, kept, author));
+        return runWrite(db -> db.reportStolenKey(keyId, kept, author));
     }
 
     @Override
     public KeyRotation rotateKey(KeyChange change, String author) throws IOException {
-        return waiting(db -> change.apply(db, author));
+        return runWrite(db -> change.apply(db, author));
     }
 
     @Override
@@ -107,19 +117,19 @@ abstract class LocalNode implements Node {
         return stats.withDisk(disk.above(stats.disk()));
     }
 
-    /** What a database that takes writes can do now: there may be no room. */
+    /** Returns the status of a database that is open for writing: serving, or out of disk space. */
     final NodeStatus writable(BlockDb db) {
-        String full = full(db);
+        String full = diskFullReason(db);
         return full == null
                 ? new NodeStatus(NodeStatus.State.SERVING, "")
                 : new NodeStatus(NodeStatus.State.DISK_FULL, full);
     }
 
-    /** Why there is no room for writes, or null if there is. */
-    private @Nullable String full(BlockDb held) {
+    /** Returns why the disk has no space for writes, or null if it has enough. */
+    private @Nullable String diskFullReason(BlockDb current) {
         try {
             disk.check();
-            long writable = held.engine().writableBytes();
+            long writable = current.engine().writableBytes();
             return writable >= WRITABLE_MIN
                     ? null
                     : "disk full: " + writable + " bytes are available above the disk reserve";

@@ -17,9 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a member's certificate as its files have it. Files that cannot be used change nothing.
+ * Loads a member's TLS certificate from its files, and reloads it when they change. If the files are unusable, the
+ * previous certificate stays in use.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class MemberCertificateLoader {
     private static final Logger LOG = LoggerFactory.getLogger(MemberCertificateLoader.class);
@@ -33,17 +34,20 @@ public final class MemberCertificateLoader {
         this.config = config;
     }
 
-    /** Sets the host under which the other members reach this one. A renewed certificate must still name it. */
+    /** Sets the host at which the other members reach this member. A renewed certificate must still name that host. */
     void expectHost(String advertised) {
         host = advertised;
     }
 
-    /** Reads the files. The result is always the same object. */
+    /**
+     * Reads the certificate files, and applies any change. Always returns the same object, which is updated in place.
+     */
     synchronized MemberCertificate load() throws IOException {
         Certificates.OfMember before = inUse;
         Certificates.OfMember read = Certificates.readMember(config, before);
         if (!read.equals(before)) {
-            // Open connections would hide the mistake until another member restarts.
+            // Reject a renewal that drops this member's host. Open connections would hide the mistake until another
+            // member restarts.
             if (before != null
                     && CertificateHosts.names(before.chain().get(0), host)
                     && !CertificateHosts.names(read.chain().get(0), host)) {
@@ -63,7 +67,7 @@ public final class MemberCertificateLoader {
         return certificate;
     }
 
-    /** A new duty that reads the files again and again. */
+    /** Returns a new background task that periodically reloads the certificate files. */
     public Duty duty() {
         return new Duty("certificate", "reading the member's certificate", this::reload)
                 .every(Certificates.RELOAD_INTERVAL)
@@ -75,13 +79,16 @@ public final class MemberCertificateLoader {
         return StepResult.DONE;
     }
 
-    /** Of the certificates in use. */
+    /** Returns the expiry times of the certificates in use, or an empty list before they are first loaded. */
     public List<CertificateExpiry> expiries() {
         Certificates.OfMember current = inUse;
         return current == null ? List.of() : current.expiries();
     }
 
-    /** Says so if the member's own certificate has expired; else empty. Java accepts an authority that has. */
+    /**
+     * Returns a message if the member's own certificate has expired, and otherwise an empty string. CA certificates are
+     * not checked, because Java accepts an expired one.
+     */
     String fault(Instant now) {
         return expiries().stream()
                 .limit(1)

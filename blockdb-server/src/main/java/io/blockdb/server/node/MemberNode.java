@@ -33,38 +33,41 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a cluster. Its ledger is the only one of the cluster, or shard 0.
+ * The node of a cluster member. Its own ledger is the cluster's only ledger, or shard 0.
  *
- * <p>Threading: any thread. A thread of its own opens the database and waits until the member is in the cluster.
+ * <p>Threading: thread-safe. A dedicated thread opens the database, and waits until the member has joined the cluster.
  */
 public final class MemberNode extends ReplicaNode {
 
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final @Nullable NodeShards shards;
     private final Options options;
     private final FounderCheck founderCheck;
 
-    /** Why this server takes no writes until it starts again; empty if it does. */
-    private final String readOnly;
+    /**
+     * Why this server rejects writes until it is restarted, after a restore to a past point in time; empty if it
+     * accepts them.
+     */
+    private final String readOnlyReason;
 
     private final @Nullable MemberCertificateLoader certificate;
-    private final Thread starting = new Thread(this::enter, "blockdb-member-start");
+    private final Thread startupThread = new Thread(this::enter, "blockdb-member-start");
     private final CompletableFuture<RaftMember> entered = new CompletableFuture<>();
 
     private volatile @Nullable RaftMember member;
     private volatile String waitingFor = "the database is being opened";
-    private volatile @Nullable IOException refusal;
+    private volatile @Nullable IOException founderRejection;
     private volatile boolean stopped;
     private volatile boolean stopAnnounced;
     private volatile Supplier<String> warning = () -> "";
-    private final Map<String, Function<byte[], CompletableFuture<byte[]>>> topics = new ConcurrentHashMap<>();
-    private volatile Function<byte[], CompletableFuture<byte[]>> answers =
-            question -> CompletableFuture.failedFuture(new UnavailableException("this server is starting"));
+    private final Map<String, Function<byte[], CompletableFuture<byte[]>>> topicHandlers = new ConcurrentHashMap<>();
+    private volatile Function<byte[], CompletableFuture<byte[]>> defaultHandler =
+            request -> CompletableFuture.failedFuture(new UnavailableException("this server is starting"));
 
     private volatile Vote vote = new Vote(List.of(), AccessPolicy.NONE);
 
-    /** The policy of the majority, and the answers that it was worked out from. */
+    /** The majority's access policy, with the member statuses from which it was derived. */
     private record Vote(List<MemberStatus> members, AccessPolicy policy) {}
 
     private MemberNode(ServerConfig config, Options options, FounderCheck founderCheck) throws IOException {
@@ -79,7 +82,7 @@ public final class MemberNode extends ReplicaNode {
         this.founderCheck = founderCheck;
         this.certificate = certificateOf(config);
         String past = MemberFiles.refusalOfPastShards(config.get(DatabaseSettings.DATA_DIR));
-        this.readOnly = past.isEmpty() ? "" : past + ", and start the server again";
+        this.readOnlyReason = past.isEmpty() ? "" : past + ", and start the server again";
         this.options = (past.isEmpty() ? options : options.withReadOnly(true)).withOpeningCancelled(() -> stopped);
     }
 
@@ -88,18 +91,23 @@ public final class MemberNode extends ReplicaNode {
     }
 
     /**
-     * Starts a member and returns at once. {@link #status} says what it waits for, {@link #awaitOpen} how that ended.
+     * Starts a member in the background. {@link #status} reports what it is waiting for, and {@link #awaitOpen} the
+     * result.
      *
-     * @param founderCheck its failure ends the start
+     * @param founderCheck runs before this server forms a cluster from its ledger. Its failure aborts the start
      */
     public static MemberNode start(ServerConfig config, Options options, FounderCheck founderCheck) throws IOException {
         MemberNode node = new MemberNode(config, AgreedClock.install(options), founderCheck);
-        node.starting.setDaemon(true);
-        node.starting.start();
+        node.startupThread.setDaemon(true);
+        node.startupThread.start();
         return node;
     }
 
-    /** As {@link FormerCluster#leave}. */
+    /**
+     * Converts a restored data directory to that of a standalone server, by deleting its list of members.
+     *
+     * @throws IOException if the directory's former cluster is still running
+     */
     public static void leaveFormerCluster(ServerConfig config) throws IOException {
         FormerCluster.leave(
                 new DiskFileSystem(),
@@ -111,20 +119,20 @@ public final class MemberNode extends ReplicaNode {
         try {
             MemberConfig settings = settings();
             RaftMember started = startMember(settings);
-            started.answerWith(this::answer);
+            started.answerWith(this::handleRequest);
             started.reportCondition(this::fault, () -> warning.get());
             started.reportAuthentication(this::authenticates);
             member = started;
-            for (String reason = awaited(started); !reason.isEmpty(); reason = awaited(started)) {
+            for (String reason = startupWaitReason(started); !reason.isEmpty(); reason = startupWaitReason(started)) {
                 if (stopped) {
                     throw new UnavailableException("the server is stopping");
                 }
-                IOException refused = refusal;
+                IOException refused = founderRejection;
                 if (refused != null) {
                     throw refused;
                 }
                 waitingFor = reason;
-                LockSupport.parkNanos(LOOK_NANOS);
+                LockSupport.parkNanos(POLL_NANOS);
             }
             if (shards != null) {
                 shards.awaitAll(reason -> waitingFor = reason);
@@ -140,37 +148,46 @@ public final class MemberNode extends ReplicaNode {
         try {
             founderCheck.run(shard, database);
         } catch (IOException e) {
-            refusal = e;
+            founderRejection = e;
             throw e;
         }
     }
 
-    /** A member serves no client before it knows what the majority demands. */
-    private String awaited(RaftMember started) {
+    /**
+     * Returns what the starting member is waiting for, or an empty string once it may serve. It serves no client before
+     * the majority's access policy is known.
+     */
+    private String startupWaitReason(RaftMember started) {
         String reason = started.waitingFor();
-        return reason.isEmpty() && !count(started.members())
+        return reason.isEmpty() && !updateMajorityPolicy(started.members())
                 ? "waiting for a majority of the members to report their authentication settings"
                 : reason;
     }
 
-    /** Without the answers of a majority, the last result stands, and this returns false. */
-    private synchronized boolean count(List<MemberStatus> members) {
+    /**
+     * Recomputes the majority's access policy. Returns false, and keeps the previous policy, unless a majority of the
+     * members has responded.
+     */
+    private synchronized boolean updateMajorityPolicy(List<MemberStatus> members) {
         AccessPolicy policy = AccessPolicy.ofMajority(members);
         vote = new Vote(members, policy == null || policy.equals(vote.policy()) ? vote.policy() : policy);
         return policy != null;
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // Each round of questions makes a new list.
+    @SuppressWarnings("ReferenceEquality") // Each poll of the members creates a new list.
     public AccessPolicy majorityPolicy() {
-        RaftMember held = member;
-        if (held != null && entered.isDone() && held.recentMembers() != vote.members()) {
-            count(held.recentMembers());
+        RaftMember replica = member;
+        if (replica != null && entered.isDone() && replica.recentMembers() != vote.members()) {
+            updateMajorityPolicy(replica.recentMembers());
         }
         return vote.policy();
     }
 
-    /** Every member applies what the majority demands, so all give the same answer. */
+    /**
+     * Returns whether the majority's policy requires authentication, or null while that policy is unknown. Every member
+     * applies that policy, so all return the same result.
+     */
     private @Nullable Boolean authenticates() {
         AccessPolicy majority = majorityPolicy();
         return majority.equals(AccessPolicy.NONE) ? null : majority.isOn(AuthSettings.ENABLED);
@@ -178,9 +195,9 @@ public final class MemberNode extends ReplicaNode {
 
     @Override
     public boolean isUpgraded(String otherNode) {
-        RaftMember held = member;
-        return held != null
-                && held.recentMembers().stream()
+        RaftMember replica = member;
+        return replica != null
+                && replica.recentMembers().stream()
                         .anyMatch(each -> each.nodeId().equals(otherNode)
                                 && !each.policy().isEmpty());
     }
@@ -195,7 +212,7 @@ public final class MemberNode extends ReplicaNode {
         warning = source;
     }
 
-    /** Why the others cannot rely on this server; empty if they can. */
+    /** Returns why the other members cannot rely on this server, or an empty string if they can. */
     private String fault() {
         if (stopAnnounced) {
             return "it is stopping. Start it again before you stop another member";
@@ -208,7 +225,10 @@ public final class MemberNode extends ReplicaNode {
         }
     }
 
-    /** Names of hosts may get their addresses later than this server starts. */
+    /**
+     * Builds the member's configuration, and retries while no peer's host name resolves. DNS records may appear after
+     * this server starts.
+     */
     private MemberConfig settings() throws IOException {
         for (; ; ) {
             try {
@@ -218,7 +238,7 @@ public final class MemberNode extends ReplicaNode {
                     throw e;
                 }
                 waitingFor = String.valueOf(e.getMessage());
-                LockSupport.parkNanos(LOOK_NANOS);
+                LockSupport.parkNanos(POLL_NANOS);
             }
         }
     }
@@ -256,8 +276,8 @@ public final class MemberNode extends ReplicaNode {
 
     @Override
     public long generation() {
-        RaftMember held = member;
-        return held == null ? 0 : held.generation();
+        RaftMember replica = member;
+        return replica == null ? 0 : replica.generation();
     }
 
     @Override
@@ -278,16 +298,16 @@ public final class MemberNode extends ReplicaNode {
     @Override
     public NodeStatus status() {
         NodeStatus status = super.status();
-        if (!readOnly.isEmpty() && status.healthy()) {
-            return new NodeStatus(NodeStatus.State.READ_ONLY, readOnly);
+        if (!readOnlyReason.isEmpty() && status.healthy()) {
+            return new NodeStatus(NodeStatus.State.READ_ONLY, readOnlyReason);
         }
         return shards != null && status.healthy() ? new NodeStatus(status.state(), shards.problem()) : status;
     }
 
     @Override
     public void checkRoom() throws IOException {
-        if (!readOnly.isEmpty()) {
-            throw new ReadOnlyException(readOnly, null);
+        if (!readOnlyReason.isEmpty()) {
+            throw new ReadOnlyException(readOnlyReason, null);
         }
         super.checkRoom();
     }
@@ -295,9 +315,9 @@ public final class MemberNode extends ReplicaNode {
     @Override
     public String unready() {
         try {
-            RaftMember held = member();
+            RaftMember replica = member();
             return shards == null
-                    ? held.notReadyReason()
+                    ? replica.notReadyReason()
                     : shards.all().replicas().notReadyReason();
         } catch (IOException e) {
             return String.valueOf(e.getMessage());
@@ -306,14 +326,14 @@ public final class MemberNode extends ReplicaNode {
 
     @Override
     public ClusterHealth clusterHealth(boolean fresh) {
-        RaftMember held = member;
+        RaftMember replica = member;
         ShardedMember replicas = shards == null ? null : shards.running();
-        if (held == null || stopped) {
+        if (replica == null || stopped) {
             return healthOutsideCluster();
         }
-        List<MemberStatus> recent = held.recentMembers();
-        List<MemberStatus> members = (fresh && replicas == null) || recent.isEmpty() ? held.members() : recent;
-        if (members.size() == 1 && !held.waitingFor().isEmpty()) {
+        List<MemberStatus> recent = replica.recentMembers();
+        List<MemberStatus> members = (fresh && replicas == null) || recent.isEmpty() ? replica.members() : recent;
+        if (members.size() == 1 && !replica.waitingFor().isEmpty()) {
             return healthOutsideCluster();
         }
         if (replicas != null) {
@@ -326,7 +346,10 @@ public final class MemberNode extends ReplicaNode {
         return ClusterHealthBuilder.of(members);
     }
 
-    /** A server that knows no members cannot tell how they are. */
+    /**
+     * Returns the health to report while this server has no list of members: unavailable, with its own status as the
+     * only problem.
+     */
     private ClusterHealth healthOutsideCluster() {
         return new ClusterHealth(List.of(new ClusterHealth.Problem(0, nodeId(), status().cause())), false, 0);
     }
@@ -344,49 +367,49 @@ public final class MemberNode extends ReplicaNode {
 
     @Override
     RaftMember member() throws UnavailableException {
-        RaftMember held = member;
+        RaftMember replica = member;
         if (stopped) {
             throw new UnavailableException("the server is stopping");
         }
-        if (held == null || !entered.isDone() || entered.isCompletedExceptionally()) {
+        if (replica == null || !entered.isDone() || entered.isCompletedExceptionally()) {
             throw new UnavailableException(waitingFor);
         }
-        // A member that was removed waits again.
-        String reason = held.waitingFor();
+        // A member can stop serving after its start, as when it is removed.
+        String reason = replica.waitingFor();
         if (!reason.isEmpty()) {
             throw new UnavailableException(reason);
         }
-        return held;
+        return replica;
     }
 
     @Override
     public void answerWith(Function<byte[], CompletableFuture<byte[]>> handler) {
-        answers = handler;
+        defaultHandler = handler;
     }
 
     @Override
     public void answerAbout(String topic, Function<byte[], CompletableFuture<byte[]>> handler) {
-        topics.put(topic, handler);
+        topicHandlers.put(topic, handler);
     }
 
-    private CompletableFuture<byte[]> answer(byte[] question) {
-        for (Map.Entry<String, Function<byte[], CompletableFuture<byte[]>>> topic : topics.entrySet()) {
-            int length = Math.min(question.length, topic.getKey().length());
-            if (new String(question, 0, length, StandardCharsets.US_ASCII).equals(topic.getKey())) {
-                return topic.getValue().apply(question);
+    private CompletableFuture<byte[]> handleRequest(byte[] request) {
+        for (Map.Entry<String, Function<byte[], CompletableFuture<byte[]>>> topic : topicHandlers.entrySet()) {
+            int length = Math.min(request.length, topic.getKey().length());
+            if (new String(request, 0, length, StandardCharsets.US_ASCII).equals(topic.getKey())) {
+                return topic.getValue().apply(request);
             }
         }
-        return answers.apply(question);
+        return defaultHandler.apply(request);
     }
 
-    /** A change of the members. */
+    /** An operation that adds or removes a cluster member. */
     private interface Change {
         void on(RaftMember member) throws IOException;
     }
 
     @Override
     public void addMember(String nodeId, String raftAddress) throws IOException {
-        change(held -> held.add(nodeId, raftAddress));
+        change(replica -> replica.add(nodeId, raftAddress));
     }
 
     @Override
@@ -394,14 +417,14 @@ public final class MemberNode extends ReplicaNode {
         NodeShards all = shards;
         change(
                 all == null
-                        ? held -> held.remove(nodeId)
-                        : held -> all.all().replicas().remove(nodeId));
+                        ? replica -> replica.remove(nodeId)
+                        : replica -> all.all().replicas().remove(nodeId));
     }
 
     private void change(Change change) throws IOException {
-        RaftMember held = member();
+        RaftMember replica = member();
         try {
-            change.on(held);
+            change.on(replica);
         } catch (MemberRefusedException e) {
             throw new ChangeRefusedException(String.valueOf(e.getMessage()));
         } catch (NotServedException e) {
@@ -415,9 +438,9 @@ public final class MemberNode extends ReplicaNode {
     public void close() throws IOException {
         stopped = true;
         boolean interrupted = false;
-        while (starting.isAlive()) {
+        while (startupThread.isAlive()) {
             try {
-                starting.join();
+                startupThread.join();
             } catch (InterruptedException e) {
                 interrupted = true;
             }
@@ -425,11 +448,11 @@ public final class MemberNode extends ReplicaNode {
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
-        RaftMember held = member;
-        if (held != null && shards != null) {
+        RaftMember replica = member;
+        if (replica != null && shards != null) {
             shards.close();
-        } else if (held != null) {
-            held.close();
+        } else if (replica != null) {
+            replica.close();
         }
     }
 }

@@ -20,14 +20,15 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Makes a member's configuration from the server's settings. */
+/** Builds a member's {@link MemberConfig} from the server's settings. */
 final class MemberSettings {
     private MemberSettings() {}
 
     /**
-     * The configuration of this server's member.
+     * Returns the cluster configuration for this server.
      *
-     * @throws UnavailableException if this server's own address is not known yet
+     * @throws UnavailableException if this server's own address cannot be determined yet, because no peer's host name
+     *     resolves
      */
     static MemberConfig of(
             ServerConfig config,
@@ -63,13 +64,16 @@ final class MemberSettings {
                 config.get(DatabaseSettings.DATA_DIR),
                 options,
                 credentials(config, certificate),
-                true, // Whether it may be unprotected was decided when the server started (Exposure).
+                true, // Exposure has already checked at startup whether the Raft port may be unprotected.
                 AccessPolicy.of(config).text(),
                 config.get(DatabaseSettings.LEDGER_ID).orElse(null),
                 founderCheck);
     }
 
-    /** What this server shows to other members; null for nothing. */
+    /**
+     * Returns the certificate or shared secret with which this server authenticates to other members, or null if it has
+     * neither.
+     */
     static @Nullable MemberCredentials credentials(ServerConfig config, @Nullable MemberCertificateLoader certificate)
             throws IOException {
         return certificate == null ? secret(config) : certificate.load();
@@ -89,8 +93,8 @@ final class MemberSettings {
     }
 
     /**
-     * The host under which the other members reach this one: the one in its own entry in the list of peers, else the
-     * one that it listens on. A server that listens on all addresses takes the one from which it reaches a peer.
+     * Returns the host at which the other members reach this server: the host of its own entry in the list of peers, or
+     * else its listening address. A server that listens on all addresses uses the local address of its route to a peer.
      */
     private static String advertisedHost(String listening, ServerConfig config, List<Peer> peers) throws IOException {
         Peer own = config.ownPeer();
@@ -108,7 +112,7 @@ final class MemberSettings {
             InetSocketAddress address = new InetSocketAddress(peer.host(), peer.raftPort());
             if (!address.isUnresolved()) {
                 try (DatagramSocket socket = new DatagramSocket()) {
-                    socket.connect(address); // Chooses a route, and sends nothing.
+                    socket.connect(address); // Only selects a route; UDP sends nothing here.
                     return inUrl(socket.getLocalAddress().getHostAddress());
                 }
             }

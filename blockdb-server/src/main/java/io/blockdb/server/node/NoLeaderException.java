@@ -3,7 +3,7 @@ package io.blockdb.server.node;
 import io.blockdb.service.ErrorCode;
 import java.io.IOException;
 
-/** The cluster has no leader now. Nothing was done, and asking again later may help. */
+/** Signals that the cluster currently has no leader. The request had no effect, and may be retried later. */
 public final class NoLeaderException extends IOException implements ErrorCode.Source {
     private static final long serialVersionUID = 1L;
 

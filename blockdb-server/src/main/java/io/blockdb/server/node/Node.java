@@ -27,142 +27,165 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The database that a server serves, and this server's place in its cluster. Faces ask it only how it is.
+ * The database that a server serves, and the server's role in its cluster. The network interfaces use a node only for
+ * its status, and access data through a store.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public interface Node extends Replica, AutoCloseable {
     /**
-     * Waits until the database is open, and in a cluster until this node is a member. The database may then be
-     * read-only: {@link #status} says whether and why.
+     * Waits until the database is open and, in a cluster, until this node is a member. The database may then be
+     * read-only; {@link #status} reports whether and why.
      *
-     * @throws IOException as {@link BlockDb#open}, if there is nothing to serve and waiting does not help
+     * @throws IOException if the database cannot be opened at all ({@link BlockDb#open}), and waiting would not help
      */
     void awaitOpen() throws IOException;
 
-    /** Completes when {@link #awaitOpen} returns or throws. */
+    /** Returns a future that completes when {@link #awaitOpen} would return or throw. */
     CompletableFuture<?> opened();
 
     /**
-     * The database to read from. It may be closed during a read, to be opened again. The reader then gets an {@link
-     * IllegalStateException} or {@link IOException}, and must call this method again.
+     * Returns the database to read from. It may be closed for reopening during a read. The reader then gets an
+     * {@link IllegalStateException} or {@link IOException}, and must call this method again.
      *
-     * @throws UnavailableException if there is none now
+     * @throws UnavailableException if no database is available now
      */
     @Override
     BlockDb database() throws UnavailableException;
 
-    /** Clients' writes are refused below this number of free bytes; 0 if they never are. */
+    /** Returns the number of free disk bytes below which client writes are rejected; 0 if there is no such limit. */
     long watermark();
 
-    /** The time in use. In a cluster it is the one that the members agree on. */
+    /** Returns the clock that this node uses. In a cluster, it gives the time that the members agree on. */
     default InstantSource clock() {
         return Clocks.calendar();
     }
 
-    /** The time in use, that of the machine, and that of the newest block. */
+    /**
+     * Returns the time that this node uses and the machine's own time, together with the given timestamp of the newest
+     * block.
+     */
     default Clocks clocks(long newestBlock) {
         return Clocks.now(newestBlock);
     }
 
-    /** Null unless this is a member that proves itself with a certificate. */
+    /**
+     * Returns the loader of this member's TLS certificate, or null unless this is a cluster member that authenticates
+     * with one.
+     */
     default @Nullable MemberCertificateLoader memberCertificate() {
         return null;
     }
 
-    /** All keys of the cluster, without a check of rights. Faces get it from {@code security.CallerAuthenticator}. */
+    /**
+     * Returns the store for all records of all shards, without permission checks. Network interfaces get theirs from
+     * {@code security.CallerAuthenticator} instead.
+     */
     default HostedStore store() {
         NodeShards shards = shards();
         return shards == null ? new LocalStore(this) : shards.store();
     }
 
-    /** This node's replica of one shard. It is unavailable while the node holds none. */
+    /**
+     * Returns this node's replica of one shard as a node, which is unavailable while no such replica is held. An
+     * unsharded node returns itself.
+     */
     default Node ledger(int shard) {
         NodeShards shards = shards();
         return shards == null ? this : shards.node(shard);
     }
 
-    /** As {@link BlockDb#erase}; returns once the value is overwritten. */
+    /** Erases the value of one entry ({@link BlockDb#erase}), and returns once it is overwritten on this node. */
     Commit erase(TableName table, byte[] key, long sequence, String reason, String author) throws IOException;
 
-    /** As {@link BlockDb#eraseRevisions}. */
+    /**
+     * Erases the values of a key's revisions in the given scope ({@link BlockDb#eraseRevisions}), and returns once they
+     * are overwritten on this node.
+     */
     ErasedRevisions eraseRevisions(TableName table, byte[] key, RevisionScope scope, String reason, String author)
             throws IOException;
 
     /**
-     * Waits until all members that answer have overwritten an erased value and deleted it from their Raft logs, or
-     * until the time is over. Returns how far each member is; empty without a cluster.
+     * Waits until all reachable members have overwritten an erased value and purged it from their Raft logs, or until
+     * the timeout expires. Returns each member's progress, or an empty list on a standalone server.
      *
      * @param erasure the result of {@link #erase}
      */
-    default List<ErasedValue.Member> awaitErased(Commit erasure, Duration patience) throws UnavailableException {
+    default List<ErasedValue.Member> awaitErased(Commit erasure, Duration timeout) throws UnavailableException {
         return List.of();
     }
 
-    /** As {@link BlockDb#reportStolenKey}. */
+    /**
+     * Records that a retired signing key was compromised ({@link BlockDb#reportStolenKey}). Returns whether the report
+     * is already a ledger entry; otherwise it is stored on disk, and is in effect nevertheless.
+     */
     boolean reportStolenKey(String keyId, @Nullable Checkpoint kept, String author) throws IOException;
 
-    /** As {@link KeyChange#apply}. */
+    /** Prepares, rotates or replaces the ledger's signing key, as {@code change} specifies. */
     KeyRotation rotateKey(KeyChange change, String author) throws IOException;
 
     /**
-     * A checkpoint with the signatures of a majority of the cluster, which covers what this server has applied. Without
-     * a cluster, that of {@link BlockDb#checkpoint}.
+     * Returns a checkpoint that a majority of the cluster has signed, and that covers what this server has applied. A
+     * standalone server returns its own {@link BlockDb#checkpoint}.
      */
     default Checkpoint cosignedCheckpoint() throws IOException {
         return database().checkpoint();
     }
 
-    /** As {@link #cosignedCheckpoint()}, for a caller that needs only the first blocks, and only some signatures. */
+    /**
+     * Returns a checkpoint that a majority of the cluster has signed, for a caller that needs only the first
+     * {@code blocks} blocks and only {@code signatures} signatures.
+     */
     default Checkpoint cosignedCheckpoint(long blocks, int signatures) throws IOException {
         return cosignedCheckpoint();
     }
 
     /**
-     * Adds the signatures of a majority of the cluster to a checkpoint that this server has signed. Each member checks
-     * the confirmation of a proof of state for itself.
+     * Adds the signatures of a majority of the cluster to a checkpoint that this server has signed. If the checkpoint
+     * confirms a state proof, each member checks that confirmation itself.
      */
     default Checkpoint cosigned(Checkpoint own) throws IOException {
         return own;
     }
 
-    /** Id of the ledger in hex; empty before the database was first opened or created. */
+    /** Returns the ledger's ID in hex, or an empty string before the database was first opened or created. */
     String ledgerId();
 
     /**
-     * How often the database was opened, plus how often it was closed to be opened again. If this number has changed
-     * during a request, the closing may have caused the request's failure.
+     * Returns a counter that is incremented each time the database is opened, or closed for reopening. If it changes
+     * during a request, the reopening may have caused the request's failure.
      */
     long openings();
 
     /**
-     * The principals and their rights, to read and to change.
+     * Returns the principals and their permissions, for reading and changing.
      *
-     * @throws UnavailableException if there is no database now
+     * @throws UnavailableException if no database is available now
      */
     @Override
     Principals principals() throws UnavailableException;
 
     /**
-     * As {@link BlockDb#stats}, but the free space counts only down to the point where this node refuses writes.
+     * Returns the database's statistics, in which the free disk space excludes what this node's watermark reserves.
      *
-     * @throws UnavailableException if there is no database now
+     * @throws UnavailableException if no database is available now
      */
     Stats stats() throws IOException;
 
-    /** Whether this node can serve, and if not, why. */
+    /** Returns whether this node can serve reads and writes and, if not, why. */
     NodeStatus status();
 
     /**
-     * Why the next member of the cluster may not be stopped yet, although this node serves. Empty if it holds and
-     * follows everything that it should.
+     * Returns why a rolling restart must not stop the next member yet, even if this node serves. Returns an empty
+     * string if this node has all its replicas, and they are up to date.
      */
     default String unready() {
         return "";
     }
 
     /**
-     * Why this node cannot answer current reads; empty if it can. A member needs a leader for them, and must follow it.
+     * Returns why this node cannot serve up-to-date reads, or an empty string if it can. A cluster member needs a
+     * leader for them, and must keep up with it.
      */
     default String unreadable() {
         NodeStatus status = status();
@@ -173,9 +196,9 @@ public interface Node extends Replica, AutoCloseable {
     }
 
     /**
-     * What is wrong with the cluster.
+     * Returns the cluster's problems and failure tolerance.
      *
-     * @param fresh whether to ask the members now, which takes up to a second; otherwise the answer is a few seconds
+     * @param fresh whether to query the members now, which takes up to a second; otherwise the result is a few seconds
      *     old
      */
     default ClusterHealth clusterHealth(boolean fresh) {
@@ -183,101 +206,126 @@ public interface Node extends Replica, AutoCloseable {
     }
 
     /**
-     * Sets what adds a problem of this server to {@link #clusterHealth}. It gives an empty text while there is none.
+     * Sets the supplier of a warning that {@link #clusterHealth} reports for this server. It supplies an empty string
+     * while there is no problem.
      */
     default void reportWarning(Supplier<String> warning) {}
 
-    /** What the majority of the cluster demands. The members are asked every few seconds. */
+    /**
+     * Returns the access policy that the majority of the cluster requires. The members are polled every few seconds.
+     */
     default AccessPolicy majorityPolicy() {
         return AccessPolicy.NONE;
     }
 
-    /** Whether another member is known to run a release after 0.2.0. */
+    /** Returns whether another member is known to run a release after 0.2.0. */
     default boolean isUpgraded(String otherNode) {
         return false;
     }
 
-    /** From now on the other members do not count on this one. It still finishes its requests. */
+    /**
+     * Reports to the other members that this server is stopping, so that health checks no longer count on it. The
+     * server still finishes its requests.
+     */
     default void announceStop() {}
 
     /**
-     * How the duties of this node's database and of its replication are doing.
+     * Returns the status of the background tasks of this node's database and replication.
      *
-     * @throws UnavailableException if there is no database now
+     * @throws UnavailableException if no database is available now
      */
     default List<DutyStatus> duties() throws UnavailableException {
         return database().duties();
     }
 
-    /** The generation of this node's cluster, which is the same on all members; 0 without a cluster. */
+    /**
+     * Returns the cluster's generation, which is the same on all members and increases with each recovery, or 0 on a
+     * standalone server.
+     */
     default long generation() {
         return 0;
     }
 
-    /** The name of this node. */
+    /** Returns this node's ID, which is its name in the cluster. */
     String nodeId();
 
-    /** The name of the node that leads the cluster; empty if that is not known. A single node leads itself. */
+    /** Returns the leader's node ID, or an empty string if no leader is known. A standalone node returns its own ID. */
     default String leaderId() {
         return nodeId();
     }
 
-    /** The member that leads a ledger, as far as this node knows without asking. Empty if this node does, or nobody. */
+    /**
+     * Returns the node ID of the member that leads the ledger with this ID, from local state only. Returns an empty
+     * string if this node is the leader, or no leader is known.
+     */
     default String otherLeader(String ledger) {
         NodeShards shards = shards();
         String leader = shards == null ? leaderId() : shards.leaderOf(ledger);
         return leader.equals(nodeId()) ? "" : leader;
     }
 
-    /** Asks another node of the cluster. The future fails if it does not answer, or if there is none of that name. */
-    default CompletableFuture<byte[]> ask(String otherNode, byte[] question) {
+    /**
+     * Sends a request to another node of the cluster. The future fails if there is no such node, or it does not
+     * respond.
+     */
+    default CompletableFuture<byte[]> ask(String otherNode, byte[] request) {
         return CompletableFuture.failedFuture(new UnavailableException("there is no node '" + otherNode + "'"));
     }
 
-    /** Sets what answers the questions of other nodes. */
-    default void answerWith(Function<byte[], CompletableFuture<byte[]>> answers) {}
+    /** Sets the default handler for the requests that other nodes send with {@link #ask}. */
+    default void answerWith(Function<byte[], CompletableFuture<byte[]>> handler) {}
 
-    /** Sets what answers the questions that begin with a topic, in place of {@link #answerWith}. */
-    default void answerAbout(String topic, Function<byte[], CompletableFuture<byte[]>> answers) {}
+    /**
+     * Sets the handler for the requests from other nodes that begin with the ASCII prefix {@code topic}. It takes
+     * precedence over the one from {@link #answerWith}.
+     */
+    default void answerAbout(String topic, Function<byte[], CompletableFuture<byte[]>> handler) {}
 
-    /** The shards of this node's cluster, or null if it has one ledger. With shards, {@link #database} is shard 0. */
+    /**
+     * Returns the shards of this node's cluster, or null if the database is unsharded. With shards, {@link #database}
+     * is shard 0.
+     */
     default @Nullable NodeShards shards() {
         return null;
     }
 
-    /** The role of this node in its cluster; null if it is not a member of one now. */
+    /** Returns this node's role in its cluster, or null if it is not a serving cluster member now. */
     default @Nullable ClusterRole clusterRole() {
         return null;
     }
 
-    /** The cluster as this node knows it. A single node lists itself. Takes up to a second if members do not answer. */
+    /**
+     * Returns the cluster's status as this node sees it. A standalone node lists only itself. Blocks for up to a second
+     * if members do not respond.
+     */
     ClusterStatus cluster();
 
     /**
-     * Completes once a read here is as current as asked. A single node is always current.
+     * Returns a future that completes once a local read satisfies the requested consistency. On a standalone node, it
+     * is already complete.
      *
-     * @param maxLagMillis how old the answer to a {@link Consistency#BOUNDED} read may be
+     * @param maxLagMillis how stale a {@link Consistency#BOUNDED} read may be
      * @throws UnavailableException if nothing can be read now
      */
     @Override
     CompletableFuture<Void> awaitCurrent(Consistency consistency, long maxLagMillis) throws UnavailableException;
 
     /**
-     * Adds a running server to the cluster, and returns when that is committed.
+     * Adds a running server to the cluster, and returns when the change is committed.
      *
-     * @param raftAddress host and port where the other members reach it
-     * @throws ChangeRefusedException if it cannot be added, and why
+     * @param raftAddress the host and port at which the other members reach the server
+     * @throws ChangeRefusedException if the server cannot be added; the message gives the reason
      */
     void addMember(String nodeId, String raftAddress) throws IOException;
 
     /**
-     * Removes a member, and returns when that is committed.
+     * Removes a member, and returns when the change is committed.
      *
-     * @throws ChangeRefusedException if it cannot be removed, and why
+     * @throws ChangeRefusedException if the member cannot be removed; the message gives the reason
      */
     void removeMember(String nodeId) throws IOException;
 
-    /** Answers all writes that were handed in, and closes the database. */
+    /** Completes all submitted writes, and closes the database. */
     @Override
     void close() throws IOException;
 }

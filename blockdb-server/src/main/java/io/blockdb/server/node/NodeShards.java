@@ -31,28 +31,36 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shards of a member's cluster. It exists before the member has started.
+ * Gives a cluster member access to all shards, individually or as one store. The object exists before the member has
+ * started.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class NodeShards {
-    /** How long a member that starts waits for all shards. Afterwards it serves those that work, and is not ready. */
-    private static final long START_NANOS = TimeUnit.SECONDS.toNanos(60);
+    /**
+     * How long a starting member waits for all shards. Afterwards it serves the shards that work, but reports that it
+     * is not ready.
+     */
+    private static final long STARTUP_WAIT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final MemberNode member;
     private final CompletableFuture<Shards> created = new CompletableFuture<>();
     private final ShardedStore store = new ShardedStore(this::all, this::node);
 
     /**
-     * The way to call an interface on any shard.
+     * Supplies the client that calls an RPC interface on any shard, once this member serves.
      *
      * @param <T> the interface
      */
     @FunctionalInterface
     public interface ServiceLocator<T> {
-        /** @throws UnavailableException if this member does not serve now */
+        /**
+         * Returns the client for the interface.
+         *
+         * @throws UnavailableException if this member does not serve now
+         */
         ShardService<T> service() throws UnavailableException;
     }
 
@@ -73,21 +81,27 @@ public final class NodeShards {
         return first;
     }
 
-    /** Waits until all shards work and this member's replicas have caught up. Then compares their definitions. */
+    /**
+     * Waits up to a minute until all shards have a leader, this member's replicas have caught up, and the shards'
+     * definitions have been compared. Reports each reason for waiting to {@code waitingFor}.
+     */
     void awaitAll(Consumer<String> waitingFor) {
         long begin = System.nanoTime();
-        while (!member.isStopped() && System.nanoTime() - begin < START_NANOS) {
+        while (!member.isStopped() && System.nanoTime() - begin < STARTUP_WAIT_NANOS) {
             String problem = problem(created.join().replicas().topology());
             problem = problem.isEmpty() ? compareDefinitions() : problem;
             if (problem.isEmpty()) {
                 return;
             }
             waitingFor.accept(problem);
-            LockSupport.parkNanos(LOOK_NANOS);
+            LockSupport.parkNanos(POLL_NANOS);
         }
     }
 
-    /** Returns why that has failed; empty if it has not. */
+    /**
+     * Compares the definitions of the available shards, such as their tables. Returns why the comparison failed, or an
+     * empty string if it ran.
+     */
     private String compareDefinitions() {
         try {
             created.join().agreement().compareAvailable();
@@ -97,7 +111,7 @@ public final class NodeShards {
         }
     }
 
-    /** What is wrong with a shard or with a replica of this member; empty if nothing is. */
+    /** Returns a problem of any shard or local replica, or an empty string if there is none. */
     String problem() {
         ClusterTopology topology = created.join().replicas().lastTopology();
         String problem = problem(topology);
@@ -129,7 +143,10 @@ public final class NodeShards {
         return "";
     }
 
-    /** The replicas, also while this member waits for a majority or was removed. Null unless they are open. */
+    /**
+     * Returns this server's replicas, even while it waits for a quorum or has been removed, or null unless they are
+     * open.
+     */
     @Nullable
     ShardedMember running() {
         return created.isDone() && !member.isStopped() ? created.join().replicas() : null;
@@ -139,24 +156,29 @@ public final class NodeShards {
         created.join().replicas().close();
     }
 
-    /** As {@link ShardedMember#duties}; empty unless the replicas are open. */
+    /**
+     * Returns the status of the background tasks that span all shards, or an empty list unless the replicas are open.
+     */
     public List<DutyStatus> duties() {
         ShardedMember replicas = running();
         return replicas == null ? List.of() : replicas.duties();
     }
 
-    /** As {@code DefinitionAgreement.warning}. */
+    /**
+     * Returns a warning about definitions that differ between shards and cannot be reconciled automatically, or an
+     * empty string if there are none.
+     */
     public String definitionWarning() {
         return created.isDone() ? created.join().agreement().warning() : "";
     }
 
-    /** The number of shards. */
+    /** Returns the configured number of shards. */
     public int count() {
         return member.config.get(ClusterSettings.SHARDS);
     }
 
     /**
-     * All shards as one database.
+     * Returns all shards as one database.
      *
      * @throws UnavailableException if this member does not serve now
      */
@@ -165,12 +187,12 @@ public final class NodeShards {
         return created.join();
     }
 
-    /** The id of a shard's ledger, even if this member does not hold it. */
+    /** Returns the ID of a shard's ledger, even if this member does not hold the shard. */
     public LedgerId ledgerOf(int shard) throws IOException {
         return all().layout().ledger(shard);
     }
 
-    /** The member that leads a ledger; empty if that is not known. */
+    /** Returns the node ID of the member that leads the ledger with this ID, or an empty string if that is unknown. */
     String leaderOf(String ledger) {
         try {
             ShardedMember replicas = all().replicas();
@@ -186,27 +208,28 @@ public final class NodeShards {
         }
     }
 
-    /** All shards as one store. */
+    /** Returns the store that routes requests to all shards. */
     public ShardedStore store() {
         return store;
     }
 
     /**
-     * This member's replica of one shard, as a node with one ledger. It is unavailable while the member holds none. Do
-     * not write keys of clients to it.
+     * Returns this member's replica of one shard as an unsharded node, which is unavailable while the member holds no
+     * such replica. Do not write client records through it, because that bypasses shard routing.
      */
     public Node node(int shard) {
         return new OneShard(shard);
     }
 
     /**
-     * As {@link ShardedMember#offer}.
+     * Serves an RPC interface on every local replica once the member has started, and returns the supplier of a client
+     * for it. See {@link ShardedMember#offer}.
      *
-     * @param implementation makes the implementation for one call, from the number of a shard that this member holds
+     * @param implementation creates the implementation for one call, from the number of a shard that this member holds
      */
-    public <T> ServiceLocator<T> offer(Class<T> type, Duration patience, IntFunction<T> implementation) {
+    public <T> ServiceLocator<T> offer(Class<T> type, Duration timeout, IntFunction<T> implementation) {
         CompletableFuture<ShardService<T>> offered = created.thenApply(
-                shards -> shards.replicas().offer(type, patience, (shard, replica) -> implementation.apply(shard)));
+                shards -> shards.replicas().offer(type, timeout, (shard, replica) -> implementation.apply(shard)));
         return () -> {
             member.member();
             return offered.join();
@@ -250,10 +273,13 @@ public final class NodeShards {
             return super.eraseRevisions(table, key, scope, reason, author);
         }
 
-        /** A copy that waits for its deletion is in no group, and gets no erasure. */
+        /**
+         * Waits for the shard's members to complete an erasure, and also lists leftover replicas as incomplete. A
+         * replica that awaits deletion is in no Raft group, so it never receives the erasure.
+         */
         @Override
-        public List<ErasedValue.Member> awaitErased(Commit erasure, Duration patience) throws UnavailableException {
-            List<ErasedValue.Member> all = new ArrayList<>(super.awaitErased(erasure, patience));
+        public List<ErasedValue.Member> awaitErased(Commit erasure, Duration timeout) throws UnavailableException {
+            List<ErasedValue.Member> all = new ArrayList<>(super.awaitErased(erasure, timeout));
             for (ReplicaStatus copy : created.join().replicas().lastTopology().of(shard)) {
                 if (all.stream().noneMatch(known -> known.id().equals(copy.nodeId()))) {
                     all.add(new ErasedValue.Member(copy.nodeId(), true, false, false));
@@ -302,7 +328,7 @@ public final class NodeShards {
             member.removeMember(nodeId);
         }
 
-        /** The member owns the replica. */
+        /** Does nothing, because the {@link MemberNode} owns and closes the replica. */
         @Override
         public void close() {}
     }

@@ -1,37 +1,37 @@
 package io.blockdb.server.node;
 
 /**
- * What a node can do now.
+ * Whether a node can currently serve reads and writes.
  *
- * @param state what it can do
- * @param cause a sentence that says why it cannot do everything, or what needs repair; otherwise empty
+ * @param state which requests the node serves
+ * @param cause a sentence that explains a restriction, or what needs repair; empty if there is neither
  */
 public record NodeStatus(State state, String cause) {
-    /** What a node can do. */
+    /** The requests that a node serves. */
     public enum State {
-        /** Nothing yet: the database is being opened. */
+        /** The node serves nothing yet, because it is opening the database or waiting for its cluster. */
         STARTING,
-        /** Everything. */
+        /** The node serves reads and writes. */
         SERVING,
-        /** Reads, and no writes until there is more room on the disk. */
+        /** The node serves reads, and rejects writes until disk space is freed. */
         DISK_FULL,
-        /** Reads only. */
+        /** The node serves only reads. */
         READ_ONLY,
-        /** Nothing: the server is stopping, or has lost its directory. */
+        /** The node serves nothing, because the server is stopping or has lost its directory lock. */
         STOPPED
     }
 
-    /** Whether reads are answered. */
+    /** Returns whether the node serves reads. */
     public boolean readable() {
         return state == State.SERVING || state == State.READ_ONLY || state == State.DISK_FULL;
     }
 
-    /** Whether reads and writes are answered. */
+    /** Returns whether the node serves reads and writes. */
     public boolean ready() {
         return state == State.SERVING;
     }
 
-    /** Whether reads and writes are answered, and nothing needs repair. */
+    /** Returns whether the node serves reads and writes, and nothing needs repair. */
     public boolean healthy() {
         return ready() && cause.isEmpty();
     }

@@ -1,9 +1,10 @@
 package io.blockdb.server.node;
 
 /**
- * Computes the pause before the next attempt: none at first, then longer each time.
+ * The exponential backoff between attempts to reopen a database: no delay at first, then 250 ms, doubling up to 30
+ * seconds.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class ReopenBackoff {
     private static final long FIRST_MILLIS = 250;
@@ -11,14 +12,14 @@ final class ReopenBackoff {
 
     private long nextMillis;
 
-    /** The pause in milliseconds before this attempt. The next one is longer. */
+    /** Returns the delay in milliseconds before the next attempt, and increases the delay after it. */
     long next() {
         long now = nextMillis;
         nextMillis = Math.min(LAST_MILLIS, Math.max(FIRST_MILLIS, 2 * now));
         return now;
     }
 
-    /** Starts again without a pause, after an attempt has succeeded. */
+    /** Resets the delay to zero, after an attempt has succeeded. */
     void reset() {
         nextMillis = 0;
     }

@@ -28,10 +28,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One ledger of a member of a cluster. Reads are answered from this member's copy; writes go to all members that hold
- * it.
+ * The node for a cluster member's replica of one ledger. Reads are served from the local replica, and writes are
+ * replicated to all members that hold the ledger.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 abstract class ReplicaNode extends LocalNode {
     private static final String CANDIDATE = "Candidate";
@@ -56,10 +56,10 @@ abstract class ReplicaNode extends LocalNode {
         return new Clocks(time, time + clock.jumpMicros(), newestBlock);
     }
 
-    /** The replica in whatever state, or null if there is none now. */
+    /** Returns the replica, whether or not it serves, or null if there is none now. */
     abstract @Nullable RaftMember started();
 
-    /** The replica, once it serves. */
+    /** Returns the replica if it serves, and otherwise throws with the reason. */
     abstract RaftMember member() throws UnavailableException;
 
     abstract boolean isStopped();
@@ -67,9 +67,13 @@ abstract class ReplicaNode extends LocalNode {
     @Override
     public @Nullable ClusterRole clusterRole() {
         try {
-            RaftMember held = member();
+            RaftMember replica = member();
             return new ClusterRole(
-                    held.isLeader(), !held.leaderId().isEmpty(), held.lagMillis(), held.reconnects(), held.restarts());
+                    replica.isLeader(),
+                    !replica.leaderId().isEmpty(),
+                    replica.lagMillis(),
+                    replica.reconnects(),
+                    replica.restarts());
         } catch (UnavailableException e) {
             return null;
         }
@@ -112,13 +116,14 @@ abstract class ReplicaNode extends LocalNode {
     Throwable failed(Throwable failure) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
-        RaftMember held = started();
-        boolean leaderless = held != null && !isStopped() && held.leaderId().isEmpty();
+        RaftMember replica = started();
+        boolean leaderless =
+                replica != null && !isStopped() && replica.leaderId().isEmpty();
         return leaderless && cause instanceof ReadOnlyException ? new NoLeaderException(cause) : cause;
     }
 
     @Override
-    UnavailableException closed(BlockDb taken, IllegalStateException failure) {
+    UnavailableException closed(BlockDb used, IllegalStateException failure) {
         if (!isStopped()) {
             throw failure;
         }
@@ -140,49 +145,50 @@ abstract class ReplicaNode extends LocalNode {
         if (isStopped()) {
             return new NodeStatus(NodeStatus.State.STOPPED, "the server is stopping");
         }
-        RaftMember held;
+        RaftMember replica;
         try {
-            held = member();
+            replica = member();
         } catch (UnavailableException e) {
             return new NodeStatus(NodeStatus.State.STARTING, String.valueOf(e.getMessage()));
         }
-        Throwable failure = held.failure();
+        Throwable failure = replica.failure();
         if (failure == null) {
-            failure = held.openDatabase().engine().writeFailure();
+            failure = replica.openDatabase().engine().writeFailure();
         }
         if (failure != null) {
             return new NodeStatus(
                     NodeStatus.State.READ_ONLY,
                     "this member no longer follows the cluster, and has to be restarted: " + failure.getMessage());
         }
-        Throwable delay = held.delay();
+        Throwable delay = replica.delay();
         if (delay != null) {
             return new NodeStatus(
                     delay instanceof DiskFullException ? NodeStatus.State.DISK_FULL : NodeStatus.State.READ_ONLY,
                     "this member cannot apply writes now and keeps trying: " + delay.getMessage());
         }
-        if (held.leaderId().isEmpty()) {
-            String waiting = held.state().waitingFor();
+        if (replica.leaderId().isEmpty()) {
+            String waiting = replica.state().waitingFor();
             return new NodeStatus(
                     NodeStatus.State.READ_ONLY,
                     "the cluster has no leader now: a majority of its members must reach each other"
                             + (waiting.isEmpty() ? "" : ". This server is " + waiting));
         }
-        String refusal = held.writeRefusal();
+        String refusal = replica.writeRefusal();
         if (!refusal.isEmpty()) {
             return new NodeStatus(NodeStatus.State.READ_ONLY, refusal);
         }
-        NodeStatus status = writable(held.openDatabase());
-        String lag = held.problem();
+        NodeStatus status = writable(replica.openDatabase());
+        String lag = replica.problem();
         return status.healthy()
-                ? new NodeStatus(status.state(), lag.isEmpty() ? held.clockWarning() : "this member is behind: " + lag)
+                ? new NodeStatus(
+                        status.state(), lag.isEmpty() ? replica.clockWarning() : "this member is behind: " + lag)
                 : status;
     }
 
     @Override
     public ClusterStatus cluster() {
-        RaftMember held = started();
-        if (held == null || isStopped()) {
+        RaftMember replica = started();
+        if (replica == null || isStopped()) {
             return new ClusterStatus(
                     config.get(ClusterSettings.NAME),
                     nodeId(),
@@ -194,7 +200,7 @@ abstract class ReplicaNode extends LocalNode {
                     0,
                     "");
         }
-        List<MemberStatus> members = held.members();
+        List<MemberStatus> members = replica.members();
         MemberStatus self = members.get(0);
         long now = clock.micros();
         long longest = members.stream().mapToLong(MemberStatus::blocks).max().orElse(0);
@@ -202,10 +208,12 @@ abstract class ReplicaNode extends LocalNode {
                 config.get(ClusterSettings.NAME),
                 nodeId(),
                 state(self),
-                held.state().phase(),
+                replica.state().phase(),
                 self.term(),
                 self.leaderId(),
-                members.stream().map(each -> member(held, each, longest, now)).toList(),
+                members.stream()
+                        .map(each -> member(replica, each, longest, now))
+                        .toList(),
                 Math.max(0, self.blocks() - 1),
                 self.headHash());
     }
@@ -226,7 +234,10 @@ abstract class ReplicaNode extends LocalNode {
                 status.problem());
     }
 
-    /** Age of the block at a height, or of the newest block if that is lower; 0 if it cannot be read. */
+    /**
+     * Returns the age in milliseconds of the block at a height, or of the newest block if the ledger is shorter.
+     * Returns 0 if the block cannot be read.
+     */
     private static long ageMillis(Engine engine, long height, long now) {
         LedgerPoint head = engine.head();
         try {
@@ -262,22 +273,23 @@ abstract class ReplicaNode extends LocalNode {
     @Override
     public CompletableFuture<Void> awaitCurrent(Consistency consistency, long maxLagMillis)
             throws UnavailableException {
-        RaftMember held = member();
+        RaftMember replica = member();
         boolean current = switch (consistency) {
             case LINEARIZABLE -> false;
-            case LEADER -> held.isLeader();
-            case BOUNDED -> held.lagMillis() <= maxLagMillis;
+            case LEADER -> replica.isLeader();
+            case BOUNDED -> replica.lagMillis() <= maxLagMillis;
             case EVENTUAL -> true;
         };
         return current
                 ? CompletableFuture.completedFuture(null)
-                : held.awaitCurrent().exceptionallyCompose(failure -> CompletableFuture.failedFuture(failed(failure)));
+                : replica.awaitCurrent()
+                        .exceptionallyCompose(failure -> CompletableFuture.failedFuture(failed(failure)));
     }
 
     @Override
     public String leaderId() {
-        RaftMember held = started();
-        return held == null ? "" : held.leaderId();
+        RaftMember replica = started();
+        return replica == null ? "" : replica.leaderId();
     }
 
     @Override

@@ -18,15 +18,15 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shard, as the servers that answer describe it. This needs no majority.
+ * The status of one shard, as the reachable servers report it. Collecting it needs no quorum.
  *
- * @param shard its number
- * @param ledgerId its ledger in hex; empty while this server does not know it
- * @param leader the member that leads it; empty if none does
- * @param height height of its longest replica
- * @param openParts how many transactions hold locks in that replica
- * @param moves how many steps are left until it is in its place
- * @param replicas its replicas, ordered by member; empty if none answers
+ * @param shard the shard's number
+ * @param ledgerId its ledger's ID in hex; empty while this server does not have the shard layout
+ * @param leader the node ID of its leader; empty if it has none
+ * @param height the height of the newest block in its longest replica
+ * @param openParts how many prepared cross-shard transactions hold locks in that replica
+ * @param moves how many rebalancing moves remain for the shard
+ * @param replicas its replicas, ordered by node ID; empty if none responds
  */
 public record ShardStatus(
         int shard,
@@ -37,23 +37,26 @@ public record ShardStatus(
         @JsonIgnore long moves,
         List<Replica> replicas) {
     /**
-     * One copy of a shard.
+     * The status of one replica of a shard.
      *
-     * @param id the member
+     * @param id the node ID of the member that holds the replica
      * @param state {@code Leader}, {@code Follower}, {@code Candidate}, {@code Unavailable} or {@code Unreachable}
-     * @param votes whether it belongs to the Raft group of the shard
-     * @param height height of its newest block; 0 if that is not known
-     * @param headHash hash of that block in hex; empty if it is not known
-     * @param problem why it takes no requests; empty if it does
+     * @param votes whether the replica belongs to the shard's Raft group
+     * @param height the height of its newest block; 0 if that is unknown
+     * @param headHash the hash of that block in hex; empty if it is unknown
+     * @param problem why it accepts no requests; empty if it does
      */
     public record Replica(String id, String state, boolean votes, long height, String headHash, String problem) {}
 
-    /** Asks all servers, which takes up to a second. The list is empty while this server starts or stops. */
+    /**
+     * Queries all servers for up to a second, and returns the status of every shard. The list is empty while this
+     * server starts or stops.
+     */
     public static List<ShardStatus> ask(NodeShards shards) {
         return all(shards, ShardedMember::topology);
     }
 
-    /** As {@link #ask}, at once and about a second old. */
+    /** Returns the status of every shard from the last poll, which is about a second old, without blocking. */
     public static List<ShardStatus> recent(NodeShards shards) {
         return all(shards, ShardedMember::lastTopology);
     }
@@ -76,7 +79,7 @@ public record ShardStatus(
         try {
             return replicas.layout();
         } catch (IOException | IllegalStateException e) {
-            return null; // This server is still founding or copying shard 0.
+            return null; // This server is still creating or copying shard 0.
         }
     }
 

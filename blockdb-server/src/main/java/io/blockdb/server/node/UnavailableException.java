@@ -3,11 +3,15 @@ package io.blockdb.server.node;
 import io.blockdb.service.ErrorCode;
 import java.io.IOException;
 
-/** The node cannot do this now; nothing was done. Asking again later may help. */
+/** Signals that the node cannot handle a request now. The request had no effect, and may be retried later. */
 public final class UnavailableException extends IOException implements ErrorCode.Source {
     private static final long serialVersionUID = 1L;
 
-    /** @param message what cannot be done, why, and what will end it */
+    /**
+     * Creates the exception.
+     *
+     * @param message what cannot be done, why, and what will resolve it
+     */
     public UnavailableException(String message) {
         super(message);
     }

@@ -1,8 +1,14 @@
 /**
- * The database that a server serves: what HTTP needs of one, and the one in this process.
+ * The database that a server serves, whether it is standalone or a cluster member.
  *
- * <p>{@code DatabaseSupervisor} opens the database again after a failed sync. {@code ClusterHealthBuilder} decides
- * whether a cluster is healthy.
+ * <p>{@link Node} is the interface that the rest of the server uses. {@link EmbeddedNode} implements it for a
+ * standalone server, where {@link DatabaseSupervisor} reopens the database after a failed write or fsync.
+ * {@link MemberNode} implements it for a cluster member, and {@link NodeShards} adds access to the shards. In both,
+ * {@link DiskSpaceMonitor} rejects client writes before the disk is full.
+ *
+ * <p>{@link NodeStatus}, {@link ClusterStatus} and {@link ShardStatus} report the current state, and
+ * {@link ClusterHealthBuilder} decides whether a cluster is healthy. {@link AccessPolicy} makes every member apply at
+ * least the majority's authentication settings.
  */
 @NullMarked
 package io.blockdb.server.node;

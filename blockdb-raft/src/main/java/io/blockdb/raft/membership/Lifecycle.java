@@ -196,6 +196,8 @@ record Lifecycle(String nodeId, int shard, int founders) {
     }
 
     private Transition follow(MemberState state, Step plan) {
+        assert plan instanceof Step.Join || !(state instanceof Removed) : "a removed replica never forms a group";
+        assert plan instanceof Step.Join || shard == 0 : "only shard 0 plans a cluster with its peers";
         if (plan instanceof Step.Join join) {
             return to(new Copying("joining the cluster of " + join.member().nodeId()))
                     .then(new Action.Copy(join.member()));

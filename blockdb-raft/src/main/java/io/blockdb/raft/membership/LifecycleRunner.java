@@ -265,12 +265,14 @@ public final class LifecycleRunner {
         } else if (action instanceof Action.Copy copy) {
             return copy(copy.member());
         } else if (action instanceof Action.Mark mark) {
+            assert Thread.holdsLock(this) : "a marker is written together with its change of state";
             files.mark(shard, mark.marker());
         } else if (action instanceof Action.Unmark unmark) {
             files.unmark(shard, unmark.marker());
         } else if (action instanceof Action.RecordPoint reached) {
             replica.recordPoint(reached.group(), reached.point());
         } else if (action instanceof Action.Enter enter) {
+            assert Thread.holdsLock(this) : "a group is entered together with its change of state";
             group.enter(RaftGroup.valueOf(enter.group()));
         } else {
             execute((Action.Command) action);

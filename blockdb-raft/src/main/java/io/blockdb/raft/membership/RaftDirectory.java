@@ -163,6 +163,7 @@ public final class RaftDirectory {
     }
 
     public void mark(int shard, Marker marker) throws IOException {
+        assert shard == 0 || marker.compareTo(Marker.FETCHING) <= 0 : "only shard 0 has " + marker;
         DurableFile.replace(disk, path(shard, marker), new byte[0]);
     }
 

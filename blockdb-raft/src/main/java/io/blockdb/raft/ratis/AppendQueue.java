@@ -62,6 +62,7 @@ final class AppendQueue {
                 VoteFile.store(division);
                 durableTerm = request.getLeaderTerm();
             }
+            assert request.getLeaderTerm() <= durableTerm : "the term is durable before its entries are appended";
             return appendInTerm(division, request);
         } catch (IOException e) {
             return CompletableFuture.failedFuture(e);
@@ -103,6 +104,7 @@ final class AppendQueue {
      */
     private static CompletableFuture<AppendEntriesReplyProto> appendWithMembers(
             RaftServer.Division division, AppendEntriesRequestProto request) throws IOException {
+        assert Thread.holdsLock(division) : "no vote between the check of the term and the append";
         long newest = division.getRaftConf().getLogEntryIndex();
         for (LogEntryProto entry : request.getEntriesList()) {
             if (entry.hasConfigurationEntry()) {

@@ -188,6 +188,7 @@ final class DirectAppender {
 
     @GuardedBy("this")
     private long send(Stream open, long next, List<LogEntryProto> entries, boolean needsResponse) {
+        assert open.sentAt == null : "at most one request awaits a response";
         TermIndex previous = appender.getPrevious(next);
         AppendEntriesRequestProto request = previous == null
                 ? null

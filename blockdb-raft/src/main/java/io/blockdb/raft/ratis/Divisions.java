@@ -66,6 +66,7 @@ public final class Divisions {
 
     /** Makes Ratis adopt a configuration entry that is in its log. The caller must hold the division's lock. */
     static void adoptMembers(RaftServer.Division division, LogEntryProto entry) throws IOException {
+        assert Thread.holdsLock(division) : "the configuration changes under the lock of the division";
         Reflection.call(Reflection.call(division, "getState"), "setRaftConf", entry);
     }
 

@@ -73,6 +73,7 @@ final class VoteHandler {
      */
     private static boolean voteForUnknown(RaftServer.Division division, RequestVoteRequestProto request)
             throws IOException {
+        assert Thread.holdsLock(division) : "term and vote change under the lock of the division";
         RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
         if (Divisions.lists(division.getRaftConf(), candidate)
                 || division.getInfo().isLeader()

@@ -2,6 +2,7 @@ package io.blockdb.cli;
 
 import io.blockdb.cli.backend.TransactionDatabaseProvider;
 import io.blockdb.cli.options.CliSession;
+import io.blockdb.cli.options.Confirmation;
 import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.text.Text;
@@ -51,7 +52,7 @@ final class StatementLoop {
                         && List.of("exit", "quit").contains(words.words().get(0))) {
                     return failed;
                 }
-                code = run(words);
+                code = confirmQuoting(words) ? run(words) : ExitCode.NO;
             } catch (ShellWords.IncompleteStatementException e) {
                 session.messages().error(ErrorReport.text(e));
                 show(statement, e.place());
@@ -67,6 +68,27 @@ final class StatementLoop {
             }
         }
         return failed;
+    }
+
+    /**
+     * Warns if quoting changes a word, and returns whether the statement may run. A user at a terminal is asked first,
+     * except before a read, and in a transaction, which could time out meanwhile and can still be rolled back.
+     */
+    private boolean confirmQuoting(ShellWords.Statement statement) throws IOException {
+        List<String> warnings = QuotingMistake.warnings(statement);
+        if (warnings.isEmpty()
+                || session.prompter() == null
+                || SessionTransaction.isOpen(session)
+                || READS.contains(statement.words().get(0))) {
+            String location = lines.location().isEmpty() ? "" : lines.location() + ": ";
+            warnings.forEach(warning -> session.messages().warning(location + warning));
+            return true;
+        }
+        if (Confirmation.askOrContinue(session, warnings, "Run it anyway?")) {
+            return true;
+        }
+        session.messages().error(Confirmation.CANCELLED);
+        return false;
     }
 
     /** A user at a terminal sees the error before the commit. A script does not, and must not commit the rest. */

@@ -1,6 +1,7 @@
 package io.blockdb.cli;
 
 import io.blockdb.cli.options.CliSession;
+import io.blockdb.cli.options.Confirmation;
 import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -10,6 +11,9 @@ import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -29,6 +33,8 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli tx run - < transfer.txt"
         })
 final class TxRunCommand extends SentenceCommand {
+    private static final int WARNINGS_SHOWN = 10;
+
     @Parameters(paramLabel = "FILE", description = "The script; - reads it from standard input.")
     private String file = "";
 
@@ -44,9 +50,31 @@ final class TxRunCommand extends SentenceCommand {
         if (file.equals("-")) {
             return run(session, session.streams().in());
         }
-        try (InputStream script = Files.newInputStream(UserPath.of(file))) {
+        Path path = UserPath.of(file);
+        if (Confirmation.canAsk(session) && Files.isRegularFile(path) && !confirmQuoting(session, path)) {
+            messages().error(Confirmation.CANCELLED);
+            return ExitCode.NO;
+        }
+        try (InputStream script = Files.newInputStream(path)) {
             return run(session, script);
         }
+    }
+
+    /** Asks about the script's first quoting mistakes before the transaction begins, so that it cannot time out. */
+    private static boolean confirmQuoting(CliSession session, Path script) throws IOException {
+        List<String> warnings = new ArrayList<>();
+        try (InputStream in = Files.newInputStream(script)) {
+            PipedLines lines = new PipedLines(in);
+            for (String line = lines.next(); line != null && warnings.size() < WARNINGS_SHOWN; line = lines.next()) {
+                if (!SessionCommand.is(line)) {
+                    QuotingMistake.warnings(ShellWords.parse(line))
+                            .forEach(warning -> warnings.add(lines.location() + ": " + warning));
+                }
+            }
+        } catch (ShellWords.IncompleteStatementException | UsageException malformed) {
+            return true; // The run fails at that line, reports it, and writes nothing.
+        }
+        return warnings.isEmpty() || Confirmation.askOrContinue(session, warnings, "Run the script anyway?");
     }
 
     private int run(CliSession session, InputStream script) throws IOException {

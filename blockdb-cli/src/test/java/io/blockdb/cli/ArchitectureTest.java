@@ -71,6 +71,7 @@ class ArchitectureTest extends ModuleRules {
                 "org.slf4j..",
                 "io.blockdb.ledger.DiskFullException",
                 "io.blockdb.db.format.DataDirectory",
+                "io.blockdb.io.DirectoryMode",
                 "io.blockdb.io.FileOwner",
                 "io.blockdb.io.UserPath",
                 "io.blockdb.io.Windows",

@@ -139,12 +139,7 @@ final class BadInputTest {
                 "v",
                 "--tabel",
                 "t");
-        refused(
-                "unknown option '--wrong' (put -- before a key or value that begins with -);"
-                        + " see 'blockdb-cli get --help'",
-                "get",
-                "k",
-                "--wrong");
+        refused("unknown option '--wrong';" + " see 'blockdb-cli get --help'", "get", "k", "--wrong");
         refused("unexpected argument 'more'; see 'blockdb-cli get --help'", "get", "k", "more");
         refused("unknown command 'putt' (did you mean 'put'?)", "help", "putt");
         refused("unknown command 'drop'", "help", "table", "drop");

@@ -273,7 +273,7 @@ final class InteractiveTest {
                 cli.input("put k \\\n  'a b'\nget \\\nk").run("interactive").done());
         CliHarness.Result result = cli.input("get \\\n --bogus x\n").run("interactive");
         assertEquals("""
-                Error: unknown option '--bogus' (put -- before a key or value that begins with -); see 'get --help'
+                Error: unknown option '--bogus'; see 'get --help'
                   line 1:  --bogus x
                            ^
                 """, result.err());

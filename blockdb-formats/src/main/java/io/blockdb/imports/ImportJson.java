@@ -1,6 +1,7 @@
 package io.blockdb.imports;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.base.TableName;
 import io.blockdb.base.Utf8;
 import io.blockdb.imports.ReportLineSelector.Outcome;
 import io.blockdb.imports.rows.ColumnType;
@@ -73,6 +74,9 @@ public final class ImportJson {
         json.writeNumberField("existing", importer.existing());
         json.writeNumberField("failed", importer.failed());
         json.writeNumberField("expired", importer.expired());
+        String[] tables = importer.tables().stream().map(TableName::toString).toArray(String[]::new);
+        json.writeFieldName("tables");
+        json.writeArray(tables, 0, tables.length);
         if (importer.repeatedKeys().count() > 0) {
             json.writeNumberField("repeated_keys", importer.repeatedKeys().count());
         }

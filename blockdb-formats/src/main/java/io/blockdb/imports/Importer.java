@@ -1,5 +1,6 @@
 package io.blockdb.imports;
 
+import io.blockdb.base.TableName;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.imports.rows.InputLine;
@@ -10,6 +11,7 @@ import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.IntPredicate;
@@ -83,7 +85,8 @@ public final class Importer {
     private final boolean skipUnchanged;
     private final Listener listener;
 
-    private final RepeatedKeyCounter repeatedKeys = new RepeatedKeyCounter();
+    private final RepeatedKeyCounter repeatedKeys;
+    private final Set<TableName> tables = new LinkedHashSet<>();
 
     /** The lines of the current batch that have failed. */
     private final List<Long> failedInBatch = new ArrayList<>();
@@ -103,6 +106,18 @@ public final class Importer {
      */
     public Importer(
             ImportTarget target, @Nullable Journal journal, boolean strict, boolean skipUnchanged, Listener listener) {
+        this(target, journal, strict, skipUnchanged, listener, null);
+    }
+
+    /** Creates an importer that detects repeated keys in a file of any size, by spilling keys to {@code keySpill}. */
+    public Importer(
+            ImportTarget target,
+            @Nullable Journal journal,
+            boolean strict,
+            boolean skipUnchanged,
+            Listener listener,
+            @Nullable SpillStorage keySpill) {
+        this.repeatedKeys = new RepeatedKeyCounter(keySpill);
         this.target = target;
         this.journal = journal;
         this.strict = strict;
@@ -146,6 +161,11 @@ public final class Importer {
     /** The lines that have the key of an earlier one. */
     public RepeatedKeyCounter repeatedKeys() {
         return repeatedKeys;
+    }
+
+    /** Returns the tables that this run has created or written to, in the order of their first lines. */
+    public List<TableName> tables() {
+        return List.copyOf(tables);
     }
 
     /** Number of the last line that was handled. */
@@ -206,6 +226,7 @@ public final class Importer {
     private void create(TableLine table) throws IOException {
         try {
             if (target.create(table)) {
+                tables.add(table.table());
                 imported++;
             } else {
                 alreadyThere(table);
@@ -228,7 +249,10 @@ public final class Importer {
             }
             try {
                 List<Boolean> own = target.write(batch);
-                imported += own.isEmpty() ? operations.size() : 0;
+                if (own.isEmpty()) {
+                    imported += operations.size();
+                    operations.forEach(operation -> tables.add(operation.table()));
+                }
                 for (int i = 0; i < own.size(); i++) {
                     countExisting(batch, operations.get(i), own.get(i));
                 }

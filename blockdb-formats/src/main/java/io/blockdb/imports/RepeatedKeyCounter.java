@@ -3,6 +3,7 @@ package io.blockdb.imports;
 import io.blockdb.imports.rows.OperationLine;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the lines that have the key of an earlier line. It remembers the first 786,432 keys, or fewer in a heap below
@@ -13,11 +14,14 @@ import io.blockdb.text.Text;
 public final class RepeatedKeyCounter {
     private static final long MEMORY = Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 8);
 
-    private final KeyHashTable firstLines = new KeyHashTable(MEMORY, null);
+    private final KeyHashTable firstLines;
     private long count;
     private String example = "";
 
-    RepeatedKeyCounter() {}
+    /** Creates a counter that spills further keys to temporary storage, or forgets them if {@code spill} is null. */
+    RepeatedKeyCounter(@Nullable SpillStorage spill) {
+        this.firstLines = new KeyHashTable(MEMORY, spill);
+    }
 
     void add(OperationLine operation) {
         long key = DuplicateLineDetector.hashOfKey(operation);

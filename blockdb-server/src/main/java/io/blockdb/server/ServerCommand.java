@@ -3,6 +3,7 @@ package io.blockdb.server;
 import io.blockdb.access.Principal;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.DaemonThreads;
+import io.blockdb.io.DirectoryMode;
 import io.blockdb.server.config.AuthSettings;
 import io.blockdb.server.config.BackupSettings;
 import io.blockdb.server.config.ConfigException;
@@ -28,6 +29,7 @@ import java.lang.management.ManagementFactory;
 import java.net.BindException;
 import java.net.UnknownHostException;
 import java.nio.channels.UnresolvedAddressException;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -219,6 +221,12 @@ final class ServerCommand {
             out.println("Redis protocol: port " + config.get(RedisSettings.PORT));
         }
         out.println("Authentication: " + (config.get(AuthSettings.ENABLED) ? "on" : "off"));
+        Path directory = config.get(DatabaseSettings.DATA_DIR);
+        if (config.get(AuthSettings.ENABLED) && DirectoryMode.isOpenToAll(directory)) {
+            err.println(
+                    "Warning: authentication is on, but every local user can read all values and password hashes in the data directory. Run: "
+                            + DirectoryMode.remedy(directory));
+        }
         if (config.get(AuthSettings.ENABLED) && !administered) {
             err.println("Warning: authentication is on, but there is no admin: "
                     + (server.isClustered()

@@ -1,6 +1,7 @@
 package io.blockdb.cli.doctor;
 
 import io.blockdb.cli.output.ErrorReport;
+import io.blockdb.io.DirectoryMode;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import java.io.IOException;
@@ -68,8 +69,15 @@ final class DirectoryFindings {
                     "rights",
                     "can be read, but not written",
                     "no action is needed if read-only access is intended"));
-        } else {
+        } else if (!DirectoryMode.isOpenToAll(directory)) {
             add("rights", "can be read and written");
+        }
+        if (DirectoryMode.isOpenToAll(directory)) {
+            findings.add(Finding.warning(
+                    SECTION,
+                    "rights",
+                    "every local user can read all values and password hashes",
+                    "run: " + DirectoryMode.remedy(directory)));
         }
         try {
             DirectorySizes sizes = DirectorySizes.of(directory);

@@ -66,6 +66,9 @@ public final class FindCommand extends RecordsCommand {
             description = "The table; default: 'default', or the table selected with \\use in an interactive session.")
     private @Nullable String table;
 
+    @Mixin
+    private TableOption tableOption;
+
     @Option(names = "--where", paramLabel = "CONDITIONS", description = "Only records that match these conditions.")
     private String where = "";
 
@@ -134,7 +137,11 @@ public final class FindCommand extends RecordsCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        TableName name = table == null ? session().table() : TableNames.parse(table);
+        if (table != null && tableOption.given() && !TableNames.parse(table).equals(tableOption.toRead())) {
+            throw new UsageException(
+                    "TABLE is '" + table + "', but --table is '" + tableOption.toRead() + "': give one of them");
+        }
+        TableName name = table == null ? tableOption.toRead() : TableNames.parse(table);
         if (limit != null && limit < 0) {
             throw new UsageException("--limit must not be negative");
         }

@@ -26,6 +26,8 @@ import io.blockdb.service.ReadPoint;
 import io.blockdb.text.TimeToLive;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -74,16 +76,16 @@ public final class HistoryCommand extends RecordsCommand {
     @Option(
             names = "--from",
             paramLabel = "TIME",
-            converter = TimeArgument.class,
-            description = "Only entries written at this time or later.")
-    private @Nullable Long from;
+            converter = BoundConverter.class,
+            description = "Only entries written at this time or later. A date means the end of that day, as in 'diff'.")
+    private @Nullable Bound from;
 
     @Option(
             names = "--to",
             paramLabel = "TIME",
-            converter = TimeArgument.class,
-            description = "Only entries written before this time.")
-    private @Nullable Long to;
+            converter = BoundConverter.class,
+            description = "Only entries written before this time, or by the end of this date.")
+    private @Nullable Bound to;
 
     @Option(
             names = "--at",
@@ -106,6 +108,9 @@ public final class HistoryCommand extends RecordsCommand {
             messages().notes(database().reading(db -> notes(db, name, bytes)));
             return exit;
         }
+        if (from != null && from.isDate()) {
+            messages().note("a date means the end of that day: to include a day, pass the previous day to --from");
+        }
         boolean found = database().reading(db -> {
             boolean any = print(db, name, bytes, format);
             messages().notes(notes(db, name, bytes));
@@ -115,8 +120,8 @@ public final class HistoryCommand extends RecordsCommand {
     }
 
     private ReadNotes notes(Database db, TableName name, byte[] bytes) throws IOException {
-        ReadPoint end = to == null ? AtOption.asOf(at).point() : ReadPoint.NOW.time(to);
-        return db.notes().ofChanges(name, from == null ? null : ReadPoint.NOW.time(from), end.only(name, bytes));
+        ReadPoint end = to == null ? AtOption.asOf(at).point() : to.point();
+        return db.notes().ofChanges(name, from == null ? null : from.point(), end.only(name, bytes));
     }
 
     private int proved(StateQuestion question, OutputFormat format) throws IOException {
@@ -153,7 +158,8 @@ public final class HistoryCommand extends RecordsCommand {
             for (Entry found : revisions) {
                 Revision revision = found.revision();
                 BlockRef place = found.requirePlace();
-                if ((from != null && place.timestamp() < from) || (to != null && place.timestamp() >= to)) {
+                if ((from != null && place.timestamp() < from.micros())
+                        || (to != null && place.timestamp() >= to.micros())) {
                     continue;
                 }
                 boolean expired = revision.expiresAt() != 0 && revision.expiresAt() <= now;
@@ -177,12 +183,23 @@ public final class HistoryCommand extends RecordsCommand {
         return true;
     }
 
-    /** Reads a time, such as 2026-12-31T23:59:59Z, as microseconds since the Unix epoch. */
-    private static final class TimeArgument implements ITypeConverter<Long> {
+    /**
+     * The value of {@code --from} or {@code --to}.
+     *
+     * @param micros the bound in microseconds since the Unix epoch; for a date, the following midnight in UTC
+     * @param point the snapshot at the bound, for the warnings about recording gaps
+     */
+    private record Bound(long micros, boolean isDate, ReadPoint point) {}
+
+    /** Parses a time such as 2026-12-31T23:59:59Z, or a date such as 2026-12-31. */
+    private static final class BoundConverter implements ITypeConverter<Bound> {
         @Override
-        public Long convert(String text) {
+        public Bound convert(String text) {
             try {
-                return TimeText.parse(text);
+                ReadPoint point = ReadPoint.NOW.time(text, LocalDate.now(ZoneOffset.UTC));
+                boolean isDate = text.length() == "2026-12-31".length();
+                long micros = isDate ? TimeText.parse(text + "T23:59:59.999999Z") + 1 : TimeText.parse(text);
+                return new Bound(micros, isDate, point);
             } catch (IllegalArgumentException e) {
                 throw new TypeConversionException(e.getMessage());
             }

@@ -37,6 +37,11 @@ final class ImportCheck implements Importer.Listener {
     private final CliSession session;
     private final DryRunTarget target;
     private final WritePermissions permissions;
+    private final OverriddenTable overridden;
+
+    /** Findings that fail no line, but suggest that the user has made a mistake. */
+    private final List<String> mistakes = new ArrayList<>();
+
     private final FailureFilter filter = new FailureFilter();
     private final List<String> failures = new ArrayList<>();
     private final Set<TableName> declared = new HashSet<>();
@@ -55,8 +60,10 @@ final class ImportCheck implements Importer.Listener {
     private @Nullable IOException incomplete;
 
     /** @param db null if there is no database yet */
-    ImportCheck(CliSession session, @Nullable Database db, ImportedRange written) throws IOException {
+    ImportCheck(CliSession session, @Nullable Database db, ImportedRange written, OverriddenTable overridden)
+            throws IOException {
         this.session = session;
+        this.overridden = overridden;
         this.target = dryRunTarget(db, written, true);
         this.permissions = db == null ? WritePermissions.ALL : db.permissions();
     }
@@ -80,10 +87,22 @@ final class ImportCheck implements Importer.Listener {
      * Checks the rest of the input.
      *
      * @param size of the file in bytes; 0 if unknown
+     * @param keyedTable the table of a file whose keys come from {@code --key} or {@code --key-template}; null for a file
+     *     of operations, where repeated keys are intended
      */
-    void run(@Nullable Database db, ImportReader reader, long size, boolean strict, boolean skipUnchanged) {
-        Importer importer = new Importer(target, null, strict, skipUnchanged, this);
+    void run(
+            @Nullable Database db,
+            ImportReader reader,
+            long size,
+            boolean strict,
+            boolean skipUnchanged,
+            @Nullable TableName keyedTable) {
+        Importer importer = null;
         try (ProgressBar bar = new ProgressBar(session, "Checking", true)) {
+            // A write-once table rejects repeated keys, but a versioned one lets them replace each other.
+            boolean replaces = keyedTable != null && target.isVersioned(keyedTable);
+            importer = new Importer(
+                    target, null, strict, skipUnchanged, this, replaces ? new SpillFiles(spillDirectory()) : null);
             for (ImportBatch batch = reader.take(); batch != null && isPermitted(batch); batch = reader.take()) {
                 importer.write(batch);
                 if (target.overflowed()) {
@@ -94,12 +113,16 @@ final class ImportCheck implements Importer.Listener {
                     bar.show(batch.bytesRead(), size, CountFormat.format(importer.lines(), "line"));
                 }
             }
+            if (replaces && importer.repeatedKeys().count() > 0) {
+                mistakes.add(importer.repeatedKeys().warning()
+                        + ". If each row is a record of its own, choose a unique key with --key-template");
+            }
         } catch (Importer.StoppedException e) {
             stop(e.line(), e.reason());
         } catch (IOException e) {
             incomplete = e;
         }
-        accepted = importer.imported();
+        accepted = importer == null ? 0 : importer.imported();
         findNewTables(db, undeclared);
     }
 
@@ -146,18 +169,40 @@ final class ImportCheck implements Importer.Listener {
         TableLine table = batch.table();
         if (table != null) {
             declared.add(table.table());
+            noteOverride(Set.of(table.table()));
         }
+        noteOverride(ReportingTarget.tablesOf(batch));
         ReportingTarget.tablesOf(batch).stream()
                 .filter(name -> !declared.contains(name))
                 .forEach(undeclared::add);
+    }
+
+    private void noteOverride(Set<TableName> tables) {
+        String warning = overridden.warning(tables);
+        if (warning != null) {
+            mistakes.add(warning);
+        }
+    }
+
+    /** Returns whether the check has no warning. Otherwise prints the warnings as errors, for {@code --stop-on-warning}. */
+    private boolean hasNoWarning() {
+        List<String> warnings = new ArrayList<>(mistakes);
+        newTables.forEach(table -> warnings.add(table.warning()));
+        target.gaps().forEach(gap -> warnings.add("not checked before the import: " + gap));
+        warnings.forEach(session.messages()::error);
+        if (!warnings.isEmpty()) {
+            session.messages().note("nothing was written, because of --stop-on-warning");
+        }
+        return warnings.isEmpty();
     }
 
     /**
      * Reports the findings, and returns whether the import may start.
      *
      * @param required whether a failure prevents the import without a question
+     * @param stopOnWarning whether a warning prevents it too
      */
-    boolean allowsImport(boolean required) throws IOException {
+    boolean allowsImport(boolean required, boolean stopOnWarning) throws IOException {
         IOException cause = incomplete;
         if (required && (cause != null || failed > 0)) {
             failures.forEach(session.messages()::error);
@@ -170,8 +215,15 @@ final class ImportCheck implements Importer.Listener {
                             + CountFormat.format(failed, "line") + " would fail");
             return false;
         }
+        if (stopOnWarning) {
+            return hasNoWarning();
+        }
         target.gaps().forEach(gap -> session.messages().warning("not checked before the import: " + gap));
-        if (!Confirmation.canAsk(session) || confirm()) {
+        if (!Confirmation.canAsk(session)) {
+            mistakes.forEach(session.messages()::warning);
+            return true;
+        }
+        if (confirm()) {
             return true;
         }
         session.messages().error(Confirmation.CANCELLED);
@@ -183,14 +235,15 @@ final class ImportCheck implements Importer.Listener {
         List<String> warnings = new ArrayList<>(failures);
         if (incomplete != null) {
             warnings.add("the check could not be completed: " + ErrorReport.text(incomplete));
-        } else if (failed == 0 || accepted == 0) {
+        } else if (accepted == 0 || (failed == 0 && mistakes.isEmpty())) {
             return session.implicitTables().confirm(newTables, permissions);
-        } else {
+        } else if (failed > 0) {
             warnings.add("%s would be written, and %s. A partial import cannot be rolled back"
                     .formatted(
                             CountFormat.format(accepted, "line"),
                             stops ? "then the import would stop" : CountFormat.format(failed) + " would fail"));
         }
+        warnings.addAll(mistakes);
         newTables.forEach(table -> warnings.add(table.warning()));
         return Confirmation.askOrContinue(session, warnings, "Import anyway?");
     }

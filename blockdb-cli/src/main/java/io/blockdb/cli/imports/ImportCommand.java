@@ -28,6 +28,7 @@ import io.blockdb.imports.rows.ImportedFile;
 import io.blockdb.imports.rows.LineSource;
 import io.blockdb.imports.rows.OperationInput;
 import io.blockdb.text.CountFormat;
+import io.blockdb.text.TableNames;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import io.blockdb.text.WriteLimits;
@@ -69,7 +70,11 @@ import picocli.CommandLine.Parameters;
             "Use --check-first to validate a regular file before writing. The check cannot foresee concurrent",
             "writes, server size limits, or conflicts with records that you may not read. At a terminal, import",
             "runs this check itself, and asks before a partial import or implicit table creation. It continues",
-            "after a minute without an answer.",
+            "after a minute without an answer. It also asks if a key repeats in a versioned table, or if the",
+            "file overrides --table. In scripts, use --stop-on-warning, which stops in all these cases.",
+            "",
+            "--table applies only to lines that name no table, so an export returns to its own table. --into",
+            "redirects the export of one table to another table, which copies it.",
             "",
             "--dry-run shows the detected format, the first records, and every line that would fail or be",
             "skipped. It returns the exit code that the import would return.",
@@ -94,7 +99,8 @@ import picocli.CommandLine.Parameters;
             "Exit code 1: some lines were not written, by this run or the run that it resumes.",
             "",
             "Examples:",
-            "  blockdb-cli import customers.csv --key id --table customers --check-first",
+            "  blockdb-cli import customers.csv --key id --table customers --stop-on-warning",
+            "  blockdb-cli import orders.jsonl --into orders_monday",
             "  blockdb-cli import orders.csv.gz --key-template 'order/{year}/{id}'",
             "  blockdb-cli import bank.csv --key-template '{day}/{text}/{amount}/{#line}'",
             "  blockdb-cli import bank.csv --key id --type amount=number --decimal-comma --skip-footer --dry-run",
@@ -114,15 +120,16 @@ public final class ImportCommand extends SentenceCommand {
             Column.number("failed", ""),
             Column.number("duration_ms", ""),
             Column.number("expired", ""),
-            Column.number("resumed_behind_line", ""));
+            Column.number("resumed_behind_line", ""),
+            new Column("tables", "", Column.Kind.OBJECT));
 
     /** What a dry run with definitions prints as JSON. */
     private static final List<Column> DRY_RUN_COLUMNS =
             List.of(Column.flag("dry_run", ""), Column.number("tables", ""), Column.number("records", ""));
 
     /** The other options would change the records, or write them twice. */
-    private static final Set<String> WITH_DEFINITIONS =
-            Set.of("--definitions", "--dry-run", "--check-first", "--strict", "--batch-size", "--output");
+    private static final Set<String> WITH_DEFINITIONS = Set.of(
+            "--definitions", "--dry-run", "--check-first", "--stop-on-warning", "--strict", "--batch-size", "--output");
 
     /** What to do with a put to a versioned table if its value is already the newest one. */
     enum UnchangedPolicy {
@@ -146,6 +153,17 @@ public final class ImportCommand extends SentenceCommand {
 
     @Option(names = "--check-first", description = "Validate the whole file, and write nothing if any line would fail.")
     private boolean checkFirst;
+
+    @Option(
+            names = "--stop-on-warning",
+            description = "Like --check-first, but also write nothing if the check has a warning.")
+    private boolean stopOnWarning;
+
+    @Option(
+            names = "--into",
+            paramLabel = TableOption.LABEL,
+            description = "Write all rows to this table, even if the file names another one.")
+    private @Nullable String into;
 
     @Option(names = "--definitions", description = "Import a file of 'export --definitions' into new tables.")
     private boolean definitions;
@@ -184,6 +202,13 @@ public final class ImportCommand extends SentenceCommand {
     @SuppressWarnings("NullAway.Init")
     private ImportResumption resumption;
 
+    /** Shared by the check and the import, so that the warning appears once. */
+    @SuppressWarnings("NullAway.Init")
+    private OverriddenTable overridden;
+
+    /** Whether the check has run on the whole file, and so has reported repeated keys. */
+    private boolean checked;
+
     /** The database to write to. Set before the first line is read, unless a dry run finds none. */
     private @Nullable Database target;
 
@@ -196,19 +221,35 @@ public final class ImportCommand extends SentenceCommand {
         if (definitions) {
             return importDefinitions(format);
         }
-        if (checkFirst && !dryRun && (file.equals("-") || isSpecialFile())) {
-            throw new UsageException(
-                    "--check-first reads the input twice, so it requires a regular file: save the input to a file first");
+        checkFirst |= stopOnWarning;
+        if (checkFirst && !dryRun && !isRegularFile()) {
+            throw new UsageException((stopOnWarning ? "--stop-on-warning" : "--check-first")
+                    + " reads the input twice, so it requires a regular file: save the input to a file first");
         }
-        TableName name = table.toWrite();
+        if (into != null && table.given()) {
+            throw new UsageException("--into names the destination table: leave out --table");
+        }
+        TableName name = destination();
+        overridden = new OverriddenTable(table.given() ? name : null);
         Author onBehalfOf = endUser.author();
         input = new ImportedFile(options.given(), ImportedFile.Limits.OF_COMMAND_LINE);
-        resumption = new ImportResumption(session(), file, input, name, restart);
+        resumption = new ImportResumption(session(), file, input, name, into != null, restart);
         long begun = System.nanoTime();
+        if (into != null && isRegularFile()) {
+            try (LineSource source = FileArgument.open(file, session());
+                    OperationInput lines =
+                            input.open(source, file, name, session().clock())) {
+                RedirectedInput.requireOneTable(lines, name);
+            }
+        }
         try (LineSource source = FileArgument.open(file, session());
-                OperationInput operations = input.open(source, file, name, new LifetimeClock(this::lifetimeBegin))) {
+                OperationInput operations = open(source, name)) {
             String hidden = input.layout().hidden();
-            if (hidden != null) {
+            if (hidden != null && stopOnWarning && !dryRun) {
+                messages().error(hidden);
+                messages().note("nothing was written, because of --stop-on-warning");
+                return ExitCode.NO;
+            } else if (hidden != null) {
                 messages().warning(hidden);
             }
             ImportJournal journal = resumption.journal(onBehalfOf);
@@ -228,8 +269,24 @@ public final class ImportCommand extends SentenceCommand {
         }
     }
 
-    private boolean isSpecialFile() {
-        return Files.exists(Path.of(file)) && !Files.isRegularFile(Path.of(file));
+    private TableName destination() {
+        return into == null ? table.toWrite() : TableNames.parseWritable(into);
+    }
+
+    private OperationInput open(LineSource source, TableName name) throws IOException {
+        OperationInput operations = input.open(source, file, name, new LifetimeClock(this::lifetimeBegin));
+        return into == null ? operations : new RedirectedInput(operations, name);
+    }
+
+    /** Whether the input can be read twice. A missing file counts as regular, so that opening it reports the error. */
+    private boolean isRegularFile() {
+        return !file.equals("-") && (!Files.exists(Path.of(file)) || Files.isRegularFile(Path.of(file)));
+    }
+
+    /** Whether the keys come from {@code --key} or {@code --key-template}, and not from a file of operations. */
+    private boolean isKeyed() {
+        FileOptions given = options.given();
+        return given.keyField() != null || given.keyTemplate() != null;
     }
 
     /**
@@ -249,22 +306,29 @@ public final class ImportCommand extends SentenceCommand {
         } catch (NoDatabaseException e) {
             check = check(null, name, journal);
         }
-        return check.allowsImport(checkFirst);
+        return check.allowsImport(checkFirst, stopOnWarning);
     }
 
     private ImportCheck check(@Nullable Database db, TableName name, @Nullable ImportJournal journal)
             throws IOException {
         if (journal == null) {
-            ImportCheck check = new ImportCheck(session(), db, Start.NEW_DATABASE.written());
+            ImportCheck check = new ImportCheck(session(), db, Start.NEW_DATABASE.written(), overridden);
             check.findNewTables(db, Set.of(name));
             return check;
         }
         try (LineSource source = FileArgument.open(file, session());
-                OperationInput operations = input.open(source, file, name, new LifetimeClock(this::lifetimeBegin))) {
+                OperationInput operations = open(source, name)) {
             Start start = db == null ? Start.NEW_DATABASE : start(db, operations, journal);
-            ImportCheck check = new ImportCheck(session(), db, start.written());
+            ImportCheck check = new ImportCheck(session(), db, start.written(), overridden);
+            checked = true;
             try (ImportReader reader = reader(source, operations)) {
-                check.run(db, reader, progressSize(source), strict && !checkFirst, unchanged == UnchangedPolicy.SKIP);
+                check.run(
+                        db,
+                        reader,
+                        progressSize(source),
+                        strict && !checkFirst,
+                        unchanged == UnchangedPolicy.SKIP,
+                        isKeyed() ? name : null);
             }
             return check;
         }
@@ -338,10 +402,7 @@ public final class ImportCommand extends SentenceCommand {
             bar.startAt(source.bytesRead());
             ImportProgress progress = new ImportProgress(messages(), bar, progressSize(source));
             ReportingTarget writing = new ReportingTarget(
-                    new DatabaseTarget(db, start.written(), endUser.author()),
-                    db,
-                    session().implicitTables(),
-                    bar);
+                    new DatabaseTarget(db, start.written(), endUser.author()), db, session(), overridden, bar);
             Importer importer = new Importer(
                     writing,
                     journal == null ? null : journal.after(start.from()),
@@ -356,15 +417,19 @@ public final class ImportCommand extends SentenceCommand {
                 messages()
                         .note("the import stopped after line %s: %s"
                                 .formatted(CountFormat.format(importer.linesEnded()), importer.summary()));
-                writing.noteRemains(messages());
+                writing.noteRemains();
                 throw e;
             }
             progress.end();
             bar.clear();
             if (importer.failed() > 0) {
-                writing.noteRemains(messages());
+                writing.noteRemains();
+            } else if (!importer.tables().isEmpty()) {
+                messages().note("imported into " + ReportingTarget.describe(importer.tables()));
             }
-            warnOfRepeatedKeys(importer, writing);
+            if (!checked) {
+                warnOfRepeatedKeys(importer, writing);
+            }
             return importer;
         }
     }
@@ -399,14 +464,17 @@ public final class ImportCommand extends SentenceCommand {
         }
         report.end(importer, stoppedAt, rehearsal);
         warnOfRepeatedKeys(importer, rehearsal);
+        String override = overridden.warning(importer.tables());
+        if (override != null) {
+            out().flush();
+            messages().warning(override);
+        }
         return stoppedAt == 0 && importer.failed() == 0 ? ExitCode.DONE : ExitCode.NO;
     }
 
     /** In a write-once table such rows fail, and in a file of operations they are meant. */
-    private void warnOfRepeatedKeys(Importer importer, ImportTarget into) throws IOException {
-        FileOptions given = options.given();
-        boolean keyed = given.keyField() != null || given.keyTemplate() != null;
-        if (keyed && importer.repeatedKeys().count() > 0 && into.isVersioned(table.toWrite())) {
+    private void warnOfRepeatedKeys(Importer importer, ImportTarget written) throws IOException {
+        if (isKeyed() && importer.repeatedKeys().count() > 0 && written.isVersioned(destination())) {
             out().flush();
             messages().warning(importer.repeatedKeys().warning());
         }
@@ -447,7 +515,8 @@ public final class ImportCommand extends SentenceCommand {
                         importer.failed(),
                         micros / 1000,
                         importer.expired(),
-                        resumedBehindLine);
+                        resumedBehindLine,
+                        importer.tables().stream().map(TableName::toString).toList());
             }
         } else {
             out().line("Read %s in %s: %s"

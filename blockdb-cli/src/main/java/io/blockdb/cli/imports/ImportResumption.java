@@ -18,6 +18,8 @@ import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +41,9 @@ final class ImportResumption {
     private final String file;
     private final ImportedFile input;
     private final TableName table;
+    /** Whether {@code --into} was given. Such an import does not resume one with {@code --table}. */
+    private final boolean redirected;
+
     private final boolean restart;
 
     private @Nullable ResumePoint resumedAt;
@@ -46,7 +51,9 @@ final class ImportResumption {
     /** Whether the user may not read how far an earlier import has come. */
     private boolean journalHidden;
 
-    ImportResumption(CliSession session, String file, ImportedFile input, TableName table, boolean restart) {
+    ImportResumption(
+            CliSession session, String file, ImportedFile input, TableName table, boolean redirected, boolean restart) {
+        this.redirected = redirected;
         this.session = session;
         this.file = file;
         this.input = input;
@@ -66,11 +73,15 @@ final class ImportResumption {
         }
         Path path = Path.of(file);
         long size = Files.size(path);
+        List<String> meaning = new ArrayList<>(input.meaning(table));
+        if (redirected) {
+            meaning.add("into");
+        }
         try (ProgressBar bar = new ProgressBar(session, "Reading", true)) {
             return ImportJournal.of(
                     path,
                     onBehalfOf,
-                    input.meaning(table),
+                    meaning,
                     content -> input.check(file, content),
                     bytes -> bar.show(bytes, size, Sizes.format(bytes)));
         }

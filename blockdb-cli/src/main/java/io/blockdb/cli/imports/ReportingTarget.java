@@ -2,6 +2,7 @@ package io.blockdb.cli.imports;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.options.CliSession;
 import io.blockdb.cli.options.ImplicitTables;
 import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.cli.output.ProgressBar;
@@ -10,7 +11,9 @@ import io.blockdb.imports.ImportTarget;
 import io.blockdb.imports.rows.OperationLine;
 import io.blockdb.imports.rows.TableLine;
 import io.blockdb.text.CountFormat;
+import io.blockdb.text.Text;
 import java.io.IOException;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -29,13 +32,17 @@ final class ReportingTarget implements ImportTarget {
     private final Database db;
     private final ImplicitTables implicitTables;
     private final ProgressBar bar;
+    private final OverriddenTable overridden;
+    private final ErrorOutput messages;
     private final Set<TableName> tables = new LinkedHashSet<>();
     private long rows;
 
-    ReportingTarget(ImportTarget target, Database db, ImplicitTables implicitTables, ProgressBar bar) {
+    ReportingTarget(ImportTarget target, Database db, CliSession session, OverriddenTable overridden, ProgressBar bar) {
         this.target = target;
         this.db = db;
-        this.implicitTables = implicitTables;
+        this.implicitTables = session.implicitTables();
+        this.messages = session.messages();
+        this.overridden = overridden;
         this.bar = bar;
     }
 
@@ -51,6 +58,7 @@ final class ReportingTarget implements ImportTarget {
     @Override
     public List<Boolean> write(ImportBatch batch) throws IOException {
         Set<TableName> names = tablesOf(batch);
+        warnIfOverridden(names);
         List<ImplicitTables.NewTable> missing = implicitTables.missing(db, names);
         List<Boolean> existing = target.write(batch);
         if (!missing.isEmpty()) {
@@ -64,23 +72,38 @@ final class ReportingTarget implements ImportTarget {
         return existing;
     }
 
+    private void warnIfOverridden(Set<TableName> names) {
+        String warning = overridden.warning(names);
+        if (warning != null) {
+            bar.clear();
+            messages.warning(warning);
+        }
+    }
+
+    /** Formats table names for a message, such as {@code tables 'a', 'b'}. Of many tables, it gives only the number. */
+    static String describe(Collection<TableName> tables) {
+        return tables.size() > TABLES_SHOWN
+                ? CountFormat.format(tables.size(), "table")
+                : tables.stream()
+                        .map(name -> "'" + Text.printable(name.toString()) + "'")
+                        .collect(Collectors.joining(", ", tables.size() == 1 ? "table " : "tables ", ""));
+    }
+
     /** Reports the rows that an incomplete import leaves in the database. */
-    void noteRemains(ErrorOutput messages) {
+    void noteRemains() {
         if (rows == 0) {
             return;
         }
-        String where = tables.size() > TABLES_SHOWN
-                ? CountFormat.format(tables.size(), "table")
-                : tables.stream()
-                        .map(name -> "'" + name + "'")
-                        .collect(Collectors.joining(", ", tables.size() == 1 ? "table " : "tables ", ""));
+
         messages.note(
                 "partial import: %s written by this run %s in %s. Importing again with a different key would create duplicates"
-                        .formatted(CountFormat.format(rows, "row"), rows == 1 ? "remains" : "remain", where));
+                        .formatted(
+                                CountFormat.format(rows, "row"), rows == 1 ? "remains" : "remain", describe(tables)));
     }
 
     @Override
     public boolean create(TableLine table) throws IOException {
+        warnIfOverridden(Set.of(table.table()));
         return target.create(table);
     }
 

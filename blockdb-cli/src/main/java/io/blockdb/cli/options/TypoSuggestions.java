@@ -20,6 +20,14 @@ public final class TypoSuggestions {
     private static final Map<String, String> SYNONYMS =
             Map.of("set", "put", "insert", "put", "del", "delete", "rm", "delete", "select", "find");
 
+    /** Hints for command names from other databases that have no single equivalent here. */
+    private static final Map<String, String> HINTS = Map.of(
+            "ls", "'scan' lists records, and 'table list' lists tables",
+            "member", "'cluster status' lists the members, and 'cluster add' and 'cluster remove' change them",
+            "snapshot", "'backup' writes a snapshot backup, and --at reads a past state",
+            "user", "'auth' manages users, which it calls principals",
+            "drop", "tables are never dropped: 'delete --prefix' hides records, and 'erase' destroys values");
+
     private TypoSuggestions() {}
 
     /** The message for the first of the unmatched arguments. */
@@ -39,12 +47,21 @@ public final class TypoSuggestions {
             kind = "unknown command '" + word + "'";
             known.addAll(command.getSubcommands().keySet());
         }
+        String hint = command.getParent() == null ? HINTS.get(word.toLowerCase(Locale.ROOT)) : null;
+        if (hint != null) {
+            return kind + " (" + hint + ")";
+        }
+        if (word.matches("--(jsonl?|csv)") && known.contains("--output")) {
+            return kind + " (did you mean '--output " + word.substring(2) + "'?)";
+        }
         String synonym = SYNONYMS.get(word.toLowerCase(Locale.ROOT));
         String nearest = synonym != null && known.contains(synonym) ? synonym : Spelling.nearest(word, known);
         if (nearest != null) {
             return kind + " (did you mean '" + nearest + "'?)";
         }
-        return kind + (word.startsWith("-") ? " (put -- before a key or value that begins with -)" : "");
+        // A word such as --json is meant as an option, but -5 or -x may be a key or value.
+        boolean mayBeData = word.startsWith("-") && !word.matches("--[a-z][a-z-]*(=.*)?");
+        return kind + (mayBeData ? " (put -- before a key or value that begins with -)" : "");
     }
 
     /**

@@ -30,14 +30,23 @@ public final class UnknownTable {
         if (name.isSystem() || name.equals(TableName.DEFAULT)) {
             return Optional.empty();
         }
-        List<String> known = db.tables().stream()
-                .map(TableInfo::name)
-                .map(TableName::toString)
-                .toList();
+        List<String> known = names(db);
         if (known.contains(name.toString())) {
             return Optional.empty();
         }
         return Optional.of("there is no table '" + name + "'" + suggestion(name, known));
+    }
+
+    private static List<String> names(Database db) throws IOException {
+        return db.tables().stream()
+                .map(TableInfo::name)
+                .map(TableName::toString)
+                .toList();
+    }
+
+    /** Returns a "did you mean" suffix with the database's most similar table name, or "" if none is similar. */
+    public static String suggestion(Database db, TableName name) throws IOException {
+        return suggestion(name, names(db));
     }
 
     /** Ends a message with the most similar known name; empty if none is similar. */

@@ -104,6 +104,13 @@ final class TableCreateCommand extends SentenceCommand {
             return answer;
         });
         TableChangePrinter.print(out(), format, sentence(creation), name, creation);
+        if (policy == null && creation.created()) {
+            out().flush();
+            messages()
+                    .note(
+                            "table '" + Text.printable(name)
+                                    + "' is write-once, which is permanent: its records can never be updated or deleted. For a table whose records change, create another with --policy versioned");
+        }
         String warning = TableDefinitions.earlyErasure(definitions, creation);
         if (warning != null) {
             session().messages().warning(warning);

@@ -10,6 +10,7 @@ import io.blockdb.cli.options.AttachedValueCheck;
 import io.blockdb.cli.options.RemoteDatabaseProvider;
 import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.options.TableOption;
+import io.blockdb.cli.options.UnknownTable;
 import io.blockdb.cli.output.DurationText;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.MountQuestion;
@@ -34,6 +35,7 @@ import io.blockdb.text.Sizes;
 import io.blockdb.text.TableNames;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
+import io.blockdb.text.VerifySelection;
 import io.blockdb.text.WriteLimits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -41,6 +43,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -63,7 +66,7 @@ import picocli.CommandLine.Option;
             "--repair and --from apply to a single shard: DIR is shard 0, and DIR/shards/N is shard N.",
             "",
             "Exit code 1: corruption was found. The file, offset, height, table and key are printed on standard",
-            "error.",
+            "error. Exit code 2: the table or key does not exist.",
             "",
             "Examples:",
             "  blockdb-cli verify",
@@ -102,7 +105,8 @@ public final class VerifyCommand extends SentenceCommand {
     @Option(
             names = "--key",
             paramLabel = "KEY",
-            description = "Check only this key, in the default table or in --table.")
+            description =
+                    "Check only the record with this key, in the default table or in --table. Not the public key.")
     private @Nullable String key;
 
     @Option(
@@ -166,6 +170,7 @@ public final class VerifyCommand extends SentenceCommand {
         VerifyScope scope = scope();
         Verification found = verifyAll(scope);
         VerifyReport report = found.total();
+        requireSelection(scope, report);
         announce();
         if (repair) {
             if (!report.valid()) {
@@ -211,6 +216,26 @@ public final class VerifyCommand extends SentenceCommand {
                     .forEach(note -> messages().note(Text.printable(note)));
         }
         return valid ? ExitCode.DONE : ExitCode.NO;
+    }
+
+    /** Rejects a successful verification of a table or key that does not exist. Older servers do not check this. */
+    private void requireSelection(VerifyScope scope, VerifyReport report) throws IOException {
+        String missing = scope.table() == null || !report.valid() || report.entries() > 0
+                ? null
+                : database().reading(db -> VerifySelection.missing(scope, report, db::now));
+        if (missing != null) {
+            throw nothingVerified(scope, missing);
+        }
+    }
+
+    /** Adds what the user probably meant. Other commands take the public key as {@code --key}. */
+    private UsageException nothingVerified(VerifyScope scope, String message) throws IOException {
+        if (key != null) {
+            return new UsageException(
+                    message + ". In 'verify', --key selects a record; pass a public key with --verifier-key");
+        }
+        TableName name = Objects.requireNonNull(scope.table());
+        return new UsageException(message + database().reading(db -> UnknownTable.suggestion(db, name)));
     }
 
     /** Prints the result, and what was not checked. */
@@ -356,7 +381,10 @@ public final class VerifyCommand extends SentenceCommand {
             try {
                 return RemoteDatabaseProvider.required(root(), "verify").verify(scope);
             } catch (IllegalArgumentException e) {
-                throw new UsageException("--from: " + e.getMessage());
+                String message = String.valueOf(e.getMessage());
+                throw message.startsWith(VerifySelection.NOTHING_VERIFIED)
+                        ? nothingVerified(scope, message)
+                        : new UsageException("--from: " + message);
             }
         }
         Path directory = database().directory();

@@ -141,7 +141,9 @@ final class ImportCheckTest {
                 {"type":"table","table":"declared","policy":"versioned"}
                 {"key":"k","value":"v","table":"declared"}
                 """;
-        assertEquals("", cli.run("import", file("export.jsonl", export)).err());
+        assertEquals(
+                "Note: imported into table 'declared'\n",
+                cli.run("import", file("export.jsonl", export)).err());
         assertSays(0, "created table 'patient'", cli.input("y\n").run(misspelt));
     }
 

@@ -114,7 +114,7 @@ final class ImportDryRunTest {
                 "columns":{"id":"text","n":"number"},"rows":[\
                 {"line":2,"action":"put","table":"default","key":"1","value":"5","encoding":"text"},\
                 {"line":3,"action":"fail","reason":"column 'n': expected a number such as 1,234.50, found 'x'"}],\
-                "lines":2,"imported":1,"existing":0,"failed":1,"expired":0,"stopped_at_line":0,"not_checked":[]}
+                "lines":2,"imported":1,"existing":0,"failed":1,"expired":0,"tables":["default"],"stopped_at_line":0,"not_checked":[]}
                 """,
                 run(file, "--key id --value n --type n=number --dry-run -o json")
                         .out());

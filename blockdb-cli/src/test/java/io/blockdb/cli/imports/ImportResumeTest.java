@@ -73,7 +73,7 @@ final class ImportResumeTest {
         assertEquals(0, resumed.exit());
         assertEquals(
                 "Note: this file was already imported up to line 81: continuing after it; --restart imports it from the beginning\n",
-                resumed.err());
+                resumed.otherMessages());
         assertTrue(resumed.out().contains(": imported 60, already there 0, failed 0"), resumed.out());
         assertEquals(101, histories().size()); // one more put without an import
     }
@@ -86,7 +86,7 @@ final class ImportResumeTest {
         CliHarness.Result again = cli.run("import", file, "-t", "t", "-o", "json");
         assertEquals("Note: this file was already imported completely; --restart imports it again\n", again.err());
         assertTrue(again.out().startsWith("{\"lines\":0,\"imported\":0,\"existing\":0,\"failed\":0,"), again.out());
-        assertTrue(again.out().endsWith(",\"expired\":0,\"resumed_behind_line\":120}\n"), again.out());
+        assertTrue(again.out().endsWith(",\"expired\":0,\"resumed_behind_line\":120,\"tables\":[]}\n"), again.out());
         assertEquals(once, histories());
 
         cli.run("import", file, "-t", "t", "--restart").done();

@@ -48,7 +48,7 @@ final class SavedFilesTest {
     /** Asserts which keys and values a file contains, one per line. */
     private void reads(String expected, String name, byte[] content, String... options) throws IOException {
         CliHarness.Result result = run(name, content, options);
-        assertEquals("", result.err());
+        assertEquals("", result.otherMessages());
         assertEquals(0, result.exit());
         assertEquals(expected, imported.run("scan", "-o", "raw").done());
     }

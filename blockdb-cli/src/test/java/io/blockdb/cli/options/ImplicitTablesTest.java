@@ -67,10 +67,11 @@ final class ImplicitTablesTest {
                 note("a") + note("b"),
                 cli.input(rows.formatted("a")).run("batch", "-", "-t", "b").err());
         assertEquals(
-                note("c") + note("d"),
+                note("c") + note("d") + "Note: imported into tables 'c', 'd'\n",
                 cli.input(rows.formatted("c"))
                         .run("import", "-", "-t", "d", "--batch-size=1")
-                        .err());
+                        .err()
+                        .replaceFirst("Warning: the file names table 'c'.*\n", ""));
     }
 
     @Test

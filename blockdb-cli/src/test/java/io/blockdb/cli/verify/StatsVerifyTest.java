@@ -194,12 +194,11 @@ final class StatsVerifyTest {
                 cli.run("verify", "--key", "aw==", "--key-encoding", "base64").done();
         assertTrue(key.contains("  5 blocks, 1 entry, "), key);
         assertTrue(key.endsWith("\n  Not checked: entries of other keys\n"), key);
-        CliHarness.Result none = cli.run("verify", "--table", "t", "--key", "absent");
-        assertEquals(0, none.exit());
-        assertEquals("Note: The given key has no entries, so no entries were verified.\n", none.err());
+        assertEquals(2, cli.run("verify", "--table", "t", "--key", "absent").exit());
+        cli.run("table", "create", "empty").done();
         assertEquals(
                 "Note: The given table has no entries, so no entries were verified.\n",
-                cli.run("verify", "--table", "absent").err());
+                cli.run("verify", "--table", "empty").err());
         assertEquals("", cli.run("verify", "--table", "t", "--key", "k").err());
         cli.run("verify", "--quick", "--key", "k")
                 .failed(2, "Error: --quick checks no entries: it cannot be combined with --table or --key");

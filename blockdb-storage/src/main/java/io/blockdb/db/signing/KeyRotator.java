@@ -121,9 +121,8 @@ final class KeyRotator {
         ExternalSigner signer = files.signer();
         if (signer != null) {
             byte[] unused =
-                    signer
-                            .newest(); // Refresh the signer's keys, since it may have a new one. This also fails early
-                                       // if it is
+                    signer.newest(); // Refresh the signer's keys, since it may have a new one. This also fails early
+            // if it is
             // down.
         }
         LedgerKeys keys = checkpointer.keysToSign();

@@ -18,6 +18,9 @@ import io.blockdb.server.http.json.JsonByteEncoding;
 import io.blockdb.server.http.json.NameValidator;
 import io.blockdb.server.http.json.RecordJson;
 import io.blockdb.server.proofs.LedgerTarget;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.Task;
+import io.blockdb.text.VerifySelection;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -46,6 +49,11 @@ public record VerifyResource(LedgerResolver targets, ReportService reports) {
     private void verify(Context ctx, LedgerTarget target) throws IOException {
         VerifyScope scope = scope(ctx);
         ReportService.VerificationResult verified = reports.verify(target, scope);
+        String missing = VerifySelection.missing(
+                scope, verified.total(), () -> Task.await(target.store().read(ReadPoint.NOW)));
+        if (missing != null) {
+            throw new IllegalArgumentException(missing);
+        }
         answer(ctx, verified.total(), scope, verified.shards());
     }
 

@@ -141,6 +141,10 @@ class CommandFormsTest {
                 List.of("\"checkpoints\":\"\"", "\"checkpoints\":[1]", "\"checkpoints\":[\"\"]", "\"from\":[]")) {
             assertEquals(400, server.post("/verify", "{" + wrong + "}").status(), wrong);
         }
+        Answer noKey = server.post("/verify", "{\"table\":\"v\",\"key\":\"public.vkey\"}");
+        assertEquals(400, noKey.status(), noKey::toString);
+        Answer noTable = server.post("/verify", "{\"table\":\"w\"}");
+        assertTrue(noTable.body().contains("nothing was verified: there is no table 'w'"), noTable::toString);
         assertEquals(400, server.post("/verify", "{\"from\":99}").status());
         assertEquals(400, server.post("/verify", "{\"from\":-1}").status());
     }

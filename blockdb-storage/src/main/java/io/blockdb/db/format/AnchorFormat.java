@@ -17,30 +17,30 @@ import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The format of an anchor, the file that remembers the newest signed checkpoint: {@code keys/ANCHOR}, and a second file
- * if {@code Options.anchorPath} names one.
+ * The format of the anchor file, which stores the newest signed checkpoint. It is {@code keys/ANCHOR}, with a second
+ * copy if {@code Options.anchorPath} names one.
  *
- * <p>It contains the signed note itself (LEDGER.md, section Ledger tree and checkpoint). So a lost anchor can be
- * replaced with the newest checkpoint that anybody has. If nothing was signed yet, it contains the text of the
- * checkpoint of the empty tree, without a signature:
- *
+ * <p>In version 1, the file contains the checkpoint's signed note (LEDGER.md, section Ledger tree and checkpoint), so a
+ * lost anchor can be replaced with the newest checkpoint that anybody has. Before anything is signed, it contains the
+ * unsigned checkpoint of the empty tree:
  * <pre>
  *   origin \n 0 \n base64(H("")) \n
  * </pre>
  *
- * <p>The file is written under a temporary name ({@code .tmp}), synced, renamed, and its directory synced, before any
- * caller gets the signature. So a torn file is never read. It needs no checksum, because it is signed. At most 64 KiB.
+ * <p>Before any caller gets the signature, the file is written under a temporary name ({@code .tmp}), synced and
+ * renamed, and its directory is synced. A torn write is therefore never read. The signature makes a checksum
+ * unnecessary. The file has at most 64 KiB.
  *
- * <p>That is version 1. While a database signs again and again, the file has version 2, {@link AnchorSlots}.
+ * <p>While a database signs repeatedly, the file has version 2, which is overwritten in place; see {@link AnchorSlots}.
  */
 public final class AnchorFormat {
-    /** Name of the file in the directory of the keys. */
+    /** The name of the anchor file in {@code keys/}. */
     public static final String FILE_NAME = "ANCHOR";
 
-    /** Ending of the temporary name. */
+    /** The suffix of the anchor file's name while it is being replaced. */
     public static final String TEMPORARY_ENDING = ".tmp";
 
-    /** The most bytes that are read. */
+    /** The maximum size of an anchor file, in bytes. */
     public static final int LENGTH_MAX = 64 << 10;
 
     private static final int READS_MAX = 5;
@@ -48,8 +48,8 @@ public final class AnchorFormat {
     private AnchorFormat() {}
 
     /**
-     * The checkpoint in the anchor of the data directory, without checking its signature. Null if there is no anchor,
-     * if it cannot be parsed, or if nothing was signed.
+     * Returns the checkpoint in the anchor file of a {@code keys} directory, without checking its signature. Returns
+     * null if the file is missing or unparsable, or if nothing was signed yet.
      */
     public static @Nullable Checkpoint readUnverified(FileSystem fileSystem, Path keys) throws IOException {
         Path path = keys.resolve(FILE_NAME);
@@ -64,7 +64,8 @@ public final class AnchorFormat {
     }
 
     /**
-     * Reads the whole file. If a page is invalid, it reads again, because another thread or process may be writing it.
+     * Reads a whole anchor file. If a page is invalid, the read is retried a few times, because another thread or
+     * process may be overwriting it.
      *
      * @throws MalformedException if the file is too long to be an anchor
      */
@@ -90,23 +91,29 @@ public final class AnchorFormat {
         }
     }
 
-    /** The content of an anchor if nothing was signed yet. */
+    /** Returns the content of the anchor file for a ledger that has signed nothing yet. */
     public static byte[] nothingSigned(Origin origin) {
         return (origin + "\n0\n" + Base64.getEncoder().encodeToString(MerkleTree.EMPTY_ROOT.toBytes()) + "\n")
                 .getBytes(StandardCharsets.UTF_8);
     }
 
-    /** The content of an anchor after a checkpoint was signed. */
+    /** Returns the content of a version 1 anchor file for a signed checkpoint. */
     public static byte[] signed(Checkpoint newest) {
         return newest.note().getBytes(StandardCharsets.UTF_8);
     }
 
-    /** The note that counts in an anchor of either version. */
+    /**
+     * Returns the newest checkpoint note in an anchor file of either version, which is the one with the largest tree
+     * size.
+     */
     public static byte[] note(byte[] file) throws MalformedException {
         return Collections.max(AnchorSlots.notes(file), Comparator.comparingLong(AnchorFormat::statedSize));
     }
 
-    /** The number in the second line of a note, without parsing the rest; 0 if there is none. */
+    /**
+     * Returns the tree size in the second line of a checkpoint note, without parsing the other lines. Returns 0 if that
+     * line has no number.
+     */
     public static long statedSize(byte[] bytes) {
         int at = 0;
         while (at < bytes.length && bytes[at] != '\n') {
@@ -120,17 +127,17 @@ public final class AnchorFormat {
     }
 
     /**
-     * A parsed anchor.
+     * A parsed anchor file.
      *
-     * @param origin the origin of the ledger
-     * @param newest the newest signed checkpoint, or null
+     * @param origin the origin (name) of the ledger
+     * @param newest the newest signed checkpoint, or null if nothing was signed yet
      */
     public record AnchorContent(Origin origin, @Nullable Checkpoint newest) {}
 
     /**
-     * Parses an anchor without checking its signature.
+     * Parses an anchor file of either version, without checking its signature.
      *
-     * @throws MalformedException if it is not an anchor
+     * @throws MalformedException if the bytes are not an anchor
      */
     public static AnchorContent parse(byte[] file) throws MalformedException {
         byte[] bytes = note(file);

@@ -11,9 +11,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Version 2 of an anchor, which is overwritten in place. It has two slots of two pages, and a page has 4 KiB. A new
- * note goes to both pages of the slot that has the older one. The note of the largest tree counts.
- *
+ * Version 2 of the anchor file, which is overwritten in place. It has two slots, each of two 4 KiB pages. A new
+ * checkpoint note is written to both pages of the slot with the older note. Readers use the note with the largest tree
+ * size. A page has this layout:
  * <pre>
  *    0  u32  CRC32C of the rest of the page
  *    4  8    magic "BDBANC\r\n"
@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  *   20       the note, then zeros
  * </pre>
  *
- * <p>Only the first sector of a page ever changes, so a crash leaves each slot a valid page. A slot without one is
- * damaged. It may have held the newest note, so the whole file is then invalid.
+ * <p>Only the first sector of a page ever changes, so each slot still has a valid page after a crash. A slot without a
+ * valid page is corrupt. It may have held the newest note, so the whole file is then invalid.
  */
 public final class AnchorSlots {
     private static final int PAGE = 4 << 10;
@@ -34,18 +34,22 @@ public final class AnchorSlots {
     private static final long MAGIC =
             ByteBuffer.wrap("BDBANC\r\n".getBytes(StandardCharsets.US_ASCII)).getLong();
 
-    /** Length of the file. */
+    /** The length of a version 2 anchor file, in bytes. */
     public static final int LENGTH = PAGES * PAGE;
 
-    /** Length of a slot. */
+    /** The length of one slot, in bytes. */
     public static final int SLOT_LENGTH = 2 * PAGE;
 
-    /** The longest note. One with a single signature takes half of this. */
+    /** The maximum length of a checkpoint note, in bytes. A note with a single signature needs half of this. */
     public static final int NOTE_MAX = SECTOR - NOTE_AT;
 
     private AnchorSlots() {}
 
-    /** @param length that of a slot, or of the file; each of its pages gets the note */
+    /**
+     * Encodes a checkpoint note into every page of a slot, or of a whole file.
+     *
+     * @param length {@link #SLOT_LENGTH} or {@link #LENGTH}
+     */
     public static byte[] encode(byte[] note, int length) {
         ByteBuffer pages = ByteBuffer.allocate(length);
         for (int at = 0; at < length; at += PAGE) {
@@ -59,15 +63,18 @@ public final class AnchorSlots {
         return pages.array();
     }
 
-    /** A plain note is text, so it has no zero. */
+    /**
+     * Returns whether an anchor file has version 2. A version 1 file of the same length is text, and so has no zero
+     * byte.
+     */
     private static boolean hasSlots(byte[] file) {
         return file.length == LENGTH && IntStream.range(0, LENGTH).anyMatch(at -> file[at] == 0);
     }
 
     /**
-     * The valid notes in an anchor of either version.
+     * Returns the notes in all valid pages of a version 2 anchor file, or the single note of a version 1 file.
      *
-     * @throws MalformedException if the file was cut, or a slot has no valid page
+     * @throws MalformedException if the file is truncated, or a slot has no valid page
      */
     static List<byte[]> notes(byte[] file) throws MalformedException {
         if (file.length != LENGTH
@@ -92,7 +99,7 @@ public final class AnchorSlots {
         return notes;
     }
 
-    /** The numbers of the pages that are damaged or half written. A plain note has none. */
+    /** Returns the numbers of the pages that are corrupt or partly written. The list is empty for a version 1 file. */
     public static List<Integer> invalidPages(byte[] file) {
         return IntStream.range(0, hasSlots(file) ? PAGES : 0)
                 .filter(page -> noteIn(file, page) == null)

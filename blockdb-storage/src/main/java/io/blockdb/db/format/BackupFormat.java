@@ -27,12 +27,11 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The format of {@code BACKUP}, the file that describes a backup. It is written last and atomically, under a temporary
- * name that is then renamed. If it exists, every file that it names is on disk and was checked. Until the first backup
- * is complete, there is a file {@code BACKUP.part} with the same format, which names no files.
+ * The format of {@code BACKUP}, the file that describes a snapshot backup. It is written last, and atomically by
+ * renaming a temporary file. If it exists, every file that it lists is therefore on disk and was checked. Until the
+ * first backup is complete, there is a file {@code BACKUP.part} with the same format, which lists no files.
  *
- * <p>Three lines of UTF-8, each ended by a line feed:
- *
+ * <p>The file has three lines of UTF-8, each ended by a line feed:
  * <pre>
  *   BlockDB backup 1
  *   {"ledger_id":"…","head":"…","time":1700000000000000,"checkpoint":true,"keys":false,
@@ -41,26 +40,27 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>{@code head} is the end of the newest block in hex, as {@link LedgerPoint} encodes it. {@code time} is in
- * microseconds since the Unix epoch. {@code checkpoint} tells whether there is a file {@code CHECKPOINT}, {@code keys}
- * whether the backup contains private keys. The checksum covers the two lines before it.
+ * microseconds since the Unix epoch. {@code checkpoint} says whether there is a file {@code CHECKPOINT}, and
+ * {@code keys} whether the backup contains private keys. The checksum covers the first two lines.
  *
- * <p>A backup of all shards has the file {@code CUT} instead. Its second line has an item for each shard: {@code
- * [{"ledger":{…},"note":"…"},…]}. These are the object above, and the signed checkpoint or null.
+ * <p>A backup of all shards is a cross-shard snapshot, and has the file {@code CUT} instead. Its second line has one
+ * item per shard: {@code [{"ledger":{…},"note":"…"},…]}. There, {@code ledger} is the object above, and {@code note}
+ * the signed checkpoint or null.
  *
- * <p>History: version 1, BlockDB 0.1.
+ * <p>This is version 1 of the format, which all releases from BlockDB 0.1 write.
  */
 public final class BackupFormat {
     public static final String FILE_NAME = "BACKUP";
     public static final String PART_NAME = "BACKUP.part";
     public static final String TEMPORARY_NAME = "BACKUP.tmp";
 
-    /** Name of the file with the signed checkpoint. */
+    /** The name of the file that contains a backup's signed checkpoint. */
     public static final String CHECKPOINT_NAME = "CHECKPOINT";
 
     /** Name of the file that describes a backup of all shards. */
     public static final String CUT_NAME = "CUT";
 
-    private static final String FIRST = "BlockDB backup ";
+    private static final String HEADER_PREFIX = "BlockDB backup ";
     private static final int VERSION = 1;
     private static final int LENGTH_MAX = 64 << 20;
     private static final JsonFactory JSON = new JsonFactory();
@@ -68,31 +68,31 @@ public final class BackupFormat {
     private BackupFormat() {}
 
     /**
-     * A file of a backup.
+     * One file of a backup.
      *
-     * @param name its path in the directory
-     * @param size its length in bytes
+     * @param name the file's path, relative to the backup directory
+     * @param size the file's length in bytes
      */
     public record File(String name, long size) {}
 
     /**
-     * The description of a backup.
+     * The description of a backup, as stored in the file {@code BACKUP}.
      *
-     * @param ledgerId id of the ledger
+     * @param ledgerId the id of the ledger
      * @param head the end of the newest block
      * @param timeMicros when the backup was made, in microseconds since the Unix epoch
-     * @param checkpoint whether there is a signed checkpoint
+     * @param checkpoint whether the backup contains a signed checkpoint
      * @param keys whether the backup contains private keys
-     * @param files the files of the backup, except this one
+     * @param files the files of the backup, except {@code BACKUP} itself
      */
     public record Content(
             LedgerId ledgerId, LedgerPoint head, long timeMicros, boolean checkpoint, boolean keys, List<File> files) {}
 
     /**
-     * One ledger in a backup of all shards.
+     * One shard in a backup of all shards.
      *
-     * @param ledger its description. Its files may continue after the head
-     * @param checkpoint what proves it, or null
+     * @param ledger the description of the shard's backup. Its files may contain blocks after the recorded head
+     * @param checkpoint the signed checkpoint of the shard's ledger, or null if there is none
      */
     public record Shard(Content ledger, @Nullable Checkpoint checkpoint) {}
 
@@ -104,7 +104,7 @@ public final class BackupFormat {
         T read(JsonParser in) throws IOException, MalformedException;
     }
 
-    /** Writes the description of all shards, replacing an existing one, and syncs it. */
+    /** Atomically and durably writes or replaces the file {@code CUT}, which describes a backup of all shards. */
     public static void writeCut(FileSystem fileSystem, Path directory, List<Shard> shards) throws IOException {
         replace(fileSystem, directory, CUT_NAME, encode(out -> {
             out.writeStartArray();
@@ -119,7 +119,12 @@ public final class BackupFormat {
         }));
     }
 
-    /** As {@link #read}, for the description of all shards. */
+    /**
+     * Reads the file {@code CUT}, which describes a backup of all shards and must exist.
+     *
+     * @throws CorruptionException if the file is corrupt
+     * @throws UnsupportedFormatException if a newer release wrote it
+     */
     public static List<Shard> readCut(FileSystem fileSystem, Path directory) throws IOException {
         return decode(fileSystem, directory, CUT_NAME, in -> {
             List<Shard> shards = new ArrayList<>();
@@ -145,7 +150,7 @@ public final class BackupFormat {
         }
     }
 
-    /** Writes the description under a name, replacing an existing file, and syncs it. */
+    /** Atomically and durably writes or replaces a backup's description, under the given file name. */
     public static void write(FileSystem fileSystem, Path directory, String name, Content content) throws IOException {
         replace(fileSystem, directory, name, encode(out -> describe(out, content)));
     }
@@ -156,7 +161,7 @@ public final class BackupFormat {
 
     private static byte[] encode(Encoder json) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        bytes.writeBytes((FIRST + VERSION + "\n").getBytes(StandardCharsets.UTF_8));
+        bytes.writeBytes((HEADER_PREFIX + VERSION + "\n").getBytes(StandardCharsets.UTF_8));
         try (JsonGenerator out = JSON.createGenerator(bytes)) {
             out.disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET);
             json.write(out);
@@ -193,10 +198,10 @@ public final class BackupFormat {
     }
 
     /**
-     * Reads the description, which must exist.
+     * Reads a backup's description from the file with the given name, which must exist.
      *
-     * @throws CorruptionException if it is damaged
-     * @throws UnsupportedFormatException if a newer version wrote it
+     * @throws CorruptionException if the file is corrupt
+     * @throws UnsupportedFormatException if a newer release wrote it
      */
     public static Content read(FileSystem fileSystem, Path directory, String name) throws IOException {
         return decode(fileSystem, directory, name, in -> parse(name, in));
@@ -212,8 +217,9 @@ public final class BackupFormat {
             length = file.read(0, bytes, 0, bytes.length);
         }
         String[] lines = new String(bytes, 0, length, StandardCharsets.UTF_8).split("\n", -1);
-        if (lines.length != 4 || !lines[0].startsWith(FIRST) || !lines[3].isEmpty()) {
-            throw new CorruptionException(name, 0, length, "expected three lines, the first beginning '" + FIRST + "'");
+        if (lines.length != 4 || !lines[0].startsWith(HEADER_PREFIX) || !lines[3].isEmpty()) {
+            throw new CorruptionException(
+                    name, 0, length, "expected three lines, the first beginning '" + HEADER_PREFIX + "'");
         }
         int covered = length - lines[2].getBytes(StandardCharsets.UTF_8).length - 1;
         String expected = checksum(bytes, covered);
@@ -221,7 +227,7 @@ public final class BackupFormat {
             throw new CorruptionException(
                     name, 0, length, "checksum mismatch: expected " + lines[2] + ", found " + expected);
         }
-        if (!lines[0].equals(FIRST + VERSION)) {
+        if (!lines[0].equals(HEADER_PREFIX + VERSION)) {
             throw new UnsupportedFormatException(
                     name + ": '" + lines[0] + "' was written by a newer version; this one reads version " + VERSION);
         }

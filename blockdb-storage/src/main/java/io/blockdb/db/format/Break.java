@@ -9,35 +9,41 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * An entry of {@code _breaks}: an event after which the ledger may lack changes or their authors, or the end of its
- * effects (LEDGER.md, section Recording gaps). Times are microseconds since the Unix epoch.
+ * A recording gap, which identifiers call a break: an event after which the ledger may lack changes or their authors.
+ * Some kinds instead mark the end of such an event's effects. Each is an entry of {@code _breaks} (LEDGER.md, section
+ * Recording gaps). Times are in microseconds since the Unix epoch.
  *
- * @param blocks how many blocks came before the event and have survived it
- * @param since the time of the last of those blocks; 0 for a stolen key
- * @param at when the event happened or was reported; for two histories, the time of the last block of one
- * @param subject the id of a stolen key, or the key of the loss after which erasure was resumed; otherwise empty
- * @param root of the ledger tree where a stolen key ends; otherwise empty
- * @param author of the entry; empty for the database itself
+ * @param blocks the number of blocks that preceded the event and survived it
+ * @param since the timestamp of the last of those blocks; 0 for a compromised key
+ * @param at when the event happened or was reported. For {@link Kind#CHOSEN}, the timestamp of the last block in one of
+ *     the two histories
+ * @param subject the id of a compromised key or, for {@link Kind#RESUMED}, the {@link #key} of the data loss; otherwise
+ *     empty
+ * @param root for a compromised key, the Merkle root of the last ledger tree for which it is valid; otherwise empty
+ * @param author the author of the entry; empty if the database itself wrote it
  */
 public record Break(Kind kind, long blocks, long since, long at, String subject, String root, String author) {
-    /** What has happened. An entry has the name in lower case. */
+    /** The kind of event that begins or ends a recording gap. The ledger stores the constant's name in lower case. */
     public enum Kind {
         RESTORED,
-        /** A cluster was formed again without a majority of its former members. */
+        /** A cluster was re-formed without a quorum of its former members. */
         RECOVERED,
-        /** A repair has taken the end of the ledger from a copy. */
+        /** A repair replaced the end of the ledger with that of a backup. */
         REPAIRED,
-        /** Another history was given up. Shard 0 records that for all shards. */
+        /** A divergent history was discarded. Shard 0 records this for all shards. */
         CHOSEN,
-        /** An admin has let the background erasure go on after a loss. */
+        /** An admin resumed age-based erasure, which had been paused after a possible data loss. */
         RESUMED,
-        /** The ledger has principals, and a server takes writes without authentication from here on. */
+        /** A server began to accept unauthenticated writes, although the ledger has principals. */
         UNAUTHENTICATED,
-        /** Ends {@link #UNAUTHENTICATED}. */
+        /** A server requires authentication for writes again, which ends {@link #UNAUTHENTICATED}. */
         AUTHENTICATED,
         STOLEN_KEY;
 
-        /** Whether blocks may be lost, and with them a hold or a longer period. */
+        /**
+         * Returns whether this kind of event may have lost blocks, and with them a legal hold or an extended retention
+         * period.
+         */
         public boolean isLoss() {
             return this == RESTORED || this == RECOVERED || this == REPAIRED || this == CHOSEN;
         }
@@ -48,7 +54,11 @@ public record Break(Kind kind, long blocks, long since, long at, String subject,
         }
     }
 
-    /** @throws IllegalArgumentException if a field does not fit the kind */
+    /**
+     * Validates the fields.
+     *
+     * @throws IllegalArgumentException if a number is negative, or the subject or root is invalid for the kind
+     */
     public Break {
         SystemTables.checkText("subject", subject);
         SystemTables.checkText("root", root);
@@ -61,24 +71,33 @@ public record Break(Kind kind, long blocks, long since, long at, String subject,
         }
     }
 
-    /** An event that concerns all that follows a point of the ledger. */
+    /**
+     * Returns a recording gap that begins at a point in the ledger.
+     *
+     * @param survived the end of the last block that the event did not affect
+     * @param now the time of the event, in microseconds since the epoch
+     */
     public static Break after(Kind kind, LedgerPoint survived, long now) {
         return new Break(kind, survived.blocks(), survived.timestamp(), now, "", "", "");
     }
 
     /**
-     * The theft of a key, which counts only up to a tree. After a restore, the ledger may lack the key and the tree.
+     * Returns the record of a key compromise. The key stays valid only up to the ledger tree with the given size and
+     * root. After a restore, the ledger may contain neither the key nor that tree.
      */
     public static Break stolenKey(String keyId, long treeSize, String root, long now, String author) {
         return new Break(Kind.STOLEN_KEY, treeSize, 0, now, keyId, root, author);
     }
 
-    /** The decision that this loss no longer keeps the background erasure waiting. */
+    /** Returns the record of an admin's decision to resume age-based erasure after this data loss. */
     public Break resumed(long now, String admin) {
         return new Break(Kind.RESUMED, blocks, since, now, key(), "", admin);
     }
 
-    /** Identifies the event, which the ledger records once. The breaks of the whole ledger sort by their beginning. */
+    /**
+     * Returns the key in {@code _breaks}, which identifies the event so that it is recorded only once. Keys with the
+     * prefix {@code ledger/} sort by the block at which the gap begins.
+     */
     public String key() {
         return switch (kind) {
             case RESUMED -> "resumed/" + subject;
@@ -91,7 +110,7 @@ public record Break(Kind kind, long blocks, long since, long at, String subject,
         return key().getBytes(UTF_8);
     }
 
-    /** The value of the entry. */
+    /** Encodes this recording gap as a value of {@code _breaks}. */
     public byte[] value() {
         return SystemTables.json(out -> {
             out.writeStringField("kind", kind.toString());
@@ -107,7 +126,7 @@ public record Break(Kind kind, long blocks, long since, long at, String subject,
         });
     }
 
-    /** Parses the value of an entry. */
+    /** Parses a value of {@code _breaks}. The author is not part of the value, and must be supplied. */
     public static Break parse(byte[] value, String author) throws CorruptionException {
         Map<String, String> fields = SystemTables.parse(value);
         try {
@@ -125,7 +144,7 @@ public record Break(Kind kind, long blocks, long since, long at, String subject,
         }
     }
 
-    /** The event in words, without its author. */
+    /** Describes the event for users, without its author. */
     public String sentence() {
         String block = "block " + (blocks - 1);
         String missing = ". Changes after " + block + " of " + time(since) + " may be missing";
@@ -142,7 +161,7 @@ public record Break(Kind kind, long blocks, long since, long at, String subject,
         };
     }
 
-    /** The same, with its shard if there are several. */
+    /** Describes the event for users, and names its shard if there is more than one. */
     public String sentence(int shard, int shards) {
         return sentence() + (shards > 1 ? " (shard " + shard + ")" : "");
     }

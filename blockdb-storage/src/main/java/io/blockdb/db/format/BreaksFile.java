@@ -17,11 +17,11 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * The format of {@code BREAKS}, which holds the breaks of a ledger until they are its entries. It is replaced
- * atomically, and exists only while a break waits. Members send each other the same bytes.
+ * The format of the file {@code BREAKS}, which holds pending recording gaps ({@link Break}) until they are written to
+ * the ledger. It is replaced atomically, and exists only while a gap is pending. Members send gaps to each other in the
+ * same encoding.
  *
- * <p>One line of UTF-8 for each break, oldest first:
- *
+ * <p>There is one line of UTF-8 for each gap, oldest first:
  * <pre>
  *   CRC32C of the rest of the line, 8 hex digits | space | value of the entry | tab | author | \n
  * </pre>
@@ -30,14 +30,17 @@ public final class BreaksFile {
     public static final String NAME = "BREAKS";
     static final String TEMPORARY_NAME = NAME + ".tmp";
 
-    /** A longer file was not written by BlockDB. */
+    /** The most bytes that are read. BlockDB never writes a longer file. */
     private static final int LENGTH_MAX = 1 << 20;
 
     private static final Pattern LINE = Pattern.compile("([0-9a-f]{8}) (([^\t\n]+)\t([^\n]*))\n");
 
     private BreaksFile() {}
 
-    /** The breaks that wait in the directory of a ledger. After a crash, the ledger may have some of them already. */
+    /**
+     * Reads the pending recording gaps in a ledger's directory. The list is empty if there is no file. After a crash,
+     * some of the gaps may already be in the ledger.
+     */
     public static List<Break> read(FileSystem fileSystem, Path root) throws IOException {
         Path path = root.resolve(NAME);
         if (!fileSystem.exists(path)) {
@@ -45,7 +48,7 @@ public final class BreaksFile {
         }
         try (ReadableFile file = fileSystem.openForReading(path)) {
             byte[] bytes = new byte[(int) Math.min(LENGTH_MAX, file.size())];
-            int unused = file.read(0, bytes, 0, bytes.length); // The checksums find a short read.
+            int unused = file.read(0, bytes, 0, bytes.length); // The line checksums detect a short read.
             return decode(bytes);
         } catch (NoSuchFileException deletedByTheWriter) {
             return List.of();
@@ -57,7 +60,10 @@ public final class BreaksFile {
         }
     }
 
-    /** Adds a break to a directory that no writer has open, unless it waits there already. */
+    /**
+     * Adds a pending recording gap to a ledger's directory, unless the file already has it. No writer may have the
+     * directory open.
+     */
     public static void add(FileSystem fileSystem, Path root, Break added) throws IOException {
         List<Break> all = new ArrayList<>(read(fileSystem, root));
         if (all.stream().noneMatch(each -> each.key().equals(added.key()))) {
@@ -66,7 +72,7 @@ public final class BreaksFile {
         }
     }
 
-    /** Replaces the file durably, or deletes it if there are no breaks. */
+    /** Durably replaces the file with the given recording gaps, or deletes it if there are none. */
     public static void write(FileSystem fileSystem, Path root, List<Break> breaks) throws IOException {
         if (!breaks.isEmpty()) {
             byte[] bytes = encode(breaks);

@@ -19,14 +19,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
-/** The lines of a list of backups. Each begins with the CRC32C of its rest, so a person can delete a line. */
+/**
+ * Reads and writes the text files that list backups. Each line begins with the CRC32C of the rest of that line, so an
+ * operator can delete a line without invalidating the others.
+ */
 public final class CheckedLines {
-    /** A longer file was not written by BlockDB. */
+    /** The most bytes that are read. BlockDB never writes a longer file. */
     private static final int LENGTH_MAX = 16 << 20;
 
     private CheckedLines() {}
 
-    /** As {@link #parse}. A missing file has no lines. */
+    /** Reads a file and {@linkplain #parse parses} its lines. Returns an empty list if the file does not exist. */
     public static <T> List<T> read(
             FileSystem fileSystem, Path root, String name, Pattern form, Function<Matcher, T> parser)
             throws IOException {
@@ -35,14 +38,19 @@ public final class CheckedLines {
             return List.of();
         }
         try (ReadableFile file = fileSystem.openUncached(path)) {
-            // Use the size of the opened file, because a backup that completes now replaces the file.
+            // Take the size from the open file, because a concurrent backup may replace the file at this path.
             byte[] bytes = new byte[(int) Math.min(LENGTH_MAX, file.size())];
             int length = Math.max(0, file.read(0, bytes, 0, bytes.length));
             return parse(name, Arrays.copyOf(bytes, length), form, parser);
         }
     }
 
-    /** @param form of a line after its checksum */
+    /**
+     * Verifies the checksum of each line, and converts the line with {@code parser}.
+     *
+     * @param name the file's name, for error messages
+     * @param form the pattern that a line must match after its checksum
+     */
     public static <T> List<T> parse(String name, byte[] bytes, Pattern form, Function<Matcher, T> parser)
             throws CorruptionException {
         List<T> lines = new ArrayList<>();
@@ -53,7 +61,7 @@ public final class CheckedLines {
             }
             String line = new String(bytes, begin, at - begin, StandardCharsets.UTF_8);
             Matcher rest = form.matcher(line.substring(line.indexOf(' ') + 1));
-            if (!rest.matches() || !line.equals(checked(rest.group()))) {
+            if (!rest.matches() || !line.equals(withChecksum(rest.group()))) {
                 throw new CorruptionException(name, begin, at - begin, "checksum mismatch in the line of a backup");
             }
             try {
@@ -69,9 +77,9 @@ public final class CheckedLines {
         return lines;
     }
 
-    /** Adds the checksums. */
+    /** Joins lines into the content of a file, and prefixes each with its checksum. */
     public static String text(Stream<String> lines) {
-        return lines.map(line -> checked(line) + "\n").collect(Collectors.joining());
+        return lines.map(line -> withChecksum(line) + "\n").collect(Collectors.joining());
     }
 
     /** Replaces a file atomically and durably. */
@@ -80,13 +88,13 @@ public final class CheckedLines {
         AtomicFileWriter.write(fileSystem, root, name, name + ".tmp", bytes, bytes.length);
     }
 
-    private static String checked(String text) {
+    private static String withChecksum(String text) {
         CRC32C crc = new CRC32C();
         crc.update(text.getBytes(StandardCharsets.UTF_8));
         return String.format(Locale.ROOT, "%08x %s", crc.getValue(), text);
     }
 
-    /** Writes control characters and the percent sign as %XX. */
+    /** Escapes the control characters and percent signs in a path as %XX, so that it fits on one line. */
     public static String escaped(String path) {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < path.length(); i++) {

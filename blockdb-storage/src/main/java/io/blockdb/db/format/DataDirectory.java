@@ -28,48 +28,56 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directory of a database. Checks what it contains, and locks it.
- *
+ * The data directory of a database. This class checks that a directory contains a database or may become one, locks it,
+ * and resolves the paths in it.
  * <pre>
- *   LOCK, OWNER  keep a second writer out; see {@link DirectoryLock}
- *   ledger/      segments and the record of the last clean close; not replaceable. As a mount point or a symbolic
- *                link it has a lock of its own, because a second data directory may then lead to the same files
- *   keys/        signing keys, readable only by their owner, and the newest signed checkpoint; not replaceable
+ *   LOCK, OWNER  exclude a second writer; see {@link DirectoryLock}
+ *   ledger/      segments and the record of the last clean close; irreplaceable. If it is a mount point or a symbolic
+ *                link, it has its own lock, because a second data directory may then lead to the same files
+ *   keys/        signing keys, readable only by their owner, and the newest signed checkpoint; irreplaceable
  *   index/       manifest and SSTables; derived from the ledger
- *   tree/        the ledger tree; derived from the ledger
- *   quarantine/  data that recovery cut off or a repair replaced
- *   anchors/     what the anchors of a server have accepted
- *   raft/PEER    marks the directory of a member of a cluster, to which only the cluster writes
+ *   tree/        the ledger's Merkle tree; derived from the ledger
+ *   quarantine/  data that recovery truncated or a repair replaced
+ *   anchors/     what a server's external anchors have accepted
+ *   raft/PEER    marks the directory of a cluster member, to which only the cluster writes
  *   BACKUP       marks a snapshot backup
- *   BREAKS       restores and other breaks that wait to become entries
- *   PAST         marks a restore to the past, which takes no writes
+ *   BREAKS       recording gaps, such as restores, that are not in the ledger yet
+ *   PAST         marks a restore to an earlier point in time, which is read-only
  *   PROBE        written by a server to test whether the disk accepts writes again, and deleted at once
  * </pre>
  *
- * <p>Threading: one thread opens and closes it; any thread may use it in between.
+ * <p>Threading: one thread opens and closes the directory. Any thread may use it in between.
  */
 public final class DataDirectory implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
     private static final String RAFT = "raft";
     private static final String MEMBER_MARK = RAFT + "/PEER";
     private static final String PAST = "PAST";
-    /** The file in which a server remembers its continuous backup. */
+    /**
+     * The file that records the location of a server's continuous backup, and distinguishes the server from restored
+     * copies of it.
+     */
     public static final String BACKUP_WRITER = "BACKUP_WRITER";
 
-    /** Its name while it is replaced. */
+    /** The temporary name of {@link #BACKUP_WRITER} while it is being replaced. */
     public static final String BACKUP_WRITER_TEMPORARY = BACKUP_WRITER + ".tmp";
 
-    /** Says why a server must not write to its continuous backup. It may be all that a lost directory contains. */
+    /**
+     * The file that explains why a server must not write to its continuous backup. After the data directory was lost,
+     * it may be the only file there.
+     */
     public static final String BACKUP_CONFLICT = "BACKUP_CONFLICT";
 
     public static final String BACKUP_CONFLICT_TEMPORARY = BACKUP_CONFLICT + ".tmp";
 
-    /** The file in which a server keeps its backup's lag and lease observation for the next start. */
+    /** The file that preserves the backup lag, and the wait for the backup's lease, across a restart of the server. */
     public static final String BACKUP_STATUS = "BACKUP_STATUS";
 
     public static final String BACKUP_STATUS_TEMPORARY = BACKUP_STATUS + ".tmp";
 
-    /** What a directory may contain and still count as empty. The top of a new volume has {@code lost+found}. */
+    /**
+     * The names that a directory may contain and still count as empty. The root of a new volume has {@code lost+found}.
+     */
     public static final Set<String> IN_EMPTY_DIRECTORY =
             Set.of(FileSystem.LOST_AND_FOUND, BACKUP_CONFLICT, BACKUP_CONFLICT_TEMPORARY);
 
@@ -77,10 +85,10 @@ public final class DataDirectory implements Closeable {
 
     public static final String BACKUPS_FORMER_TEMPORARY = BACKUPS_FORMER + ".tmp";
 
-    /** The directory in which a restore works. */
+    /** The staging subdirectory in which a restore assembles its files. */
     public static final String RESTORING = "RESTORING";
 
-    /** Its name while the restore moves the files out of it. */
+    /** The name of the staging subdirectory {@link #RESTORING} while the restore moves the finished files out of it. */
     public static final String RESTORED = "RESTORING.proved";
 
     private static final String LOCK = DirectoryLock.FILE_NAME;
@@ -92,7 +100,7 @@ public final class DataDirectory implements Closeable {
     private static final String QUARANTINE = "quarantine";
 
     private static final Pattern SEGMENT = Pattern.compile("[0-9]{10}\\.seg");
-    private static final Set<String> OURS = Set.of(
+    private static final Set<String> KNOWN_NAMES = Set.of(
             LOCK,
             OWNER,
             LEDGER,
@@ -104,7 +112,7 @@ public final class DataDirectory implements Closeable {
             RAFT,
             "shards",
             "PROBE",
-            "RECOVER_ADMIN", // An operator may ask for the first admin while a new member starts.
+            "RECOVER_ADMIN", // An operator may request the first admin while a new member starts.
             MemberList.FILE_NAME,
             MemberList.TEMPORARY_NAME,
             BACKUP_WRITER,
@@ -139,23 +147,23 @@ public final class DataDirectory implements Closeable {
     }
 
     /**
-     * Opens a directory: checks that it contains a database or may become one, and locks it.
+     * Opens a data directory: checks that it contains a database or may become one, and locks it.
      *
-     * @throws NoDatabaseException if it contains no database and {@code create} is false
-     * @throws NotADatabaseException if it contains other files
+     * @throws NoDatabaseException if it contains no database, and {@code create} is false or {@code readOnly} is true
+     * @throws NotADatabaseException if it contains unrelated files instead
      * @throws DatabaseInUseException if it is already open
      */
     public static DataDirectory open(FileSystem fileSystem, Path root, boolean readOnly, boolean create)
             throws IOException {
-        boolean born = isInitialized(fileSystem, root);
-        if (!born && (readOnly || !create)) {
+        boolean initialised = isInitialized(fileSystem, root);
+        if (!initialised && (readOnly || !create)) {
             throw new NoDatabaseException("No database at " + root);
         }
         if (readOnly) {
             return new DataDirectory(fileSystem, root, sharedLock(fileSystem, root), null);
         }
-        refuseIfPast(fileSystem, root);
-        refuseBrokenLink(fileSystem, root);
+        rejectIfRestoredToPast(fileSystem, root);
+        rejectBrokenLink(fileSystem, root);
         fileSystem.createDirectories(root);
         DirectoryLock lock = DirectoryLock.exclusive(fileSystem, root);
         if (lock == null) {
@@ -164,8 +172,8 @@ public final class DataDirectory implements Closeable {
         DataDirectory directory = new DataDirectory(fileSystem, root, null, lock);
         try {
             directory.checkLedgerLink();
-            directory.createSubdirectories(born);
-            directory.lockLedger(born);
+            directory.createSubdirectories(initialised);
+            directory.lockLedger(initialised);
             return directory;
         } catch (IOException | RuntimeException | Error e) {
             directory.closeAfter(e);
@@ -174,11 +182,11 @@ public final class DataDirectory implements Closeable {
     }
 
     /**
-     * Opens a directory for reading beside a writer. Takes no lock, so a process may write to the database already, or
+     * Opens a data directory for reading, without a lock. Another process may therefore be writing to the database, or
      * begin to at any time.
      *
-     * @throws NoDatabaseException if it contains no database
-     * @throws NotADatabaseException if it contains other files
+     * @throws NoDatabaseException if the directory contains no database
+     * @throws NotADatabaseException if it contains unrelated files instead
      */
     public static DataDirectory openBesideWriter(FileSystem fileSystem, Path root) throws IOException {
         if (!isInitialized(fileSystem, root)) {
@@ -188,8 +196,8 @@ public final class DataDirectory implements Closeable {
     }
 
     /**
-     * Creates a directory with its lock file, unless they exist. A power failure can leave any part of a restore's
-     * files. Without the lock file, {@link #open} would refuse them as foreign.
+     * Creates a directory and its lock file, unless they exist. A restore needs this because a power failure can leave
+     * any subset of its files, which {@link #open} would reject as foreign if there were no lock file.
      */
     public static void claim(FileSystem fileSystem, Path root) throws IOException {
         fileSystem.createDirectories(root);
@@ -198,7 +206,10 @@ public final class DataDirectory implements Closeable {
         }
     }
 
-    /** Makes a directory and its shards read-only, because they lack blocks that the ledger once had. */
+    /**
+     * Marks a directory as restored to an earlier point in time. That makes it and its shards read-only, because they
+     * lack blocks that the ledger once had.
+     */
     public static void markAsPast(FileSystem fileSystem, Path root) throws IOException {
         String text =
                 "This database was restored to the past. Delete this file to write to it, which forks the ledger.\n";
@@ -206,7 +217,7 @@ public final class DataDirectory implements Closeable {
         fileSystem.syncDirectory(root);
     }
 
-    /** Undoes {@link #markAsPast}, also one that was interrupted. */
+    /** Removes the marker file of {@link #markAsPast}, and any temporary file that an interrupted call left. */
     public static void unmarkAsPast(FileSystem fileSystem, Path root) throws IOException {
         for (Path mark : List.of(root.resolve(PAST), root.resolve(PAST + ".tmp"))) {
             if (fileSystem.exists(mark)) {
@@ -215,14 +226,17 @@ public final class DataDirectory implements Closeable {
         }
     }
 
-    private static void refuseIfPast(FileSystem fileSystem, Path root) throws IOException {
+    private static void rejectIfRestoredToPast(FileSystem fileSystem, Path root) throws IOException {
         String refusal = refusalOfPast(fileSystem, root);
         if (!refusal.isEmpty()) {
             throw new FileSystemException(root.toString(), null, refusal);
         }
     }
 
-    /** Why a restore to the past takes no writes, and what to do; empty for any other directory. */
+    /**
+     * Returns the error message for writing to a directory that was restored to an earlier point in time, including
+     * what to do about it. Returns an empty string for any other directory.
+     */
     public static String refusalOfPast(FileSystem fileSystem, Path root) throws IOException {
         Path parent = root.toAbsolutePath().normalize().getParent();
         Path mark = parent != null && parent.endsWith("shards") && fileSystem.exists(parent.resolveSibling(PAST))
@@ -243,7 +257,11 @@ public final class DataDirectory implements Closeable {
         return exists && holdsDatabase(fileSystem, root);
     }
 
-    /** Whether the directory contains a database. Throws if it contains other files instead. */
+    /**
+     * Returns whether a directory contains a database.
+     *
+     * @throws NotADatabaseException if it contains unrelated files or an unfinished restore instead
+     */
     private static boolean holdsDatabase(FileSystem fileSystem, Path root) throws IOException {
         List<String> names = new ArrayList<>(fileSystem.list(root));
         names.removeAll(IN_EMPTY_DIRECTORY);
@@ -259,17 +277,17 @@ public final class DataDirectory implements Closeable {
                 }
             }
         }
-        if (remembersLedger(fileSystem, root)) {
+        if (hasTracesOfLedger(fileSystem, root)) {
             return true;
         }
         if (names.contains(LOCK) && fileSystem.exists(root.resolve(MEMBER_MARK))) {
-            return false; // A member has given up its history. The operator's own files may stay.
+            return false; // A member has discarded its ledger. The operator's own files may stay.
         }
         List<String> foreign = new ArrayList<>(names);
-        foreign.removeAll(OURS);
+        foreign.removeAll(KNOWN_NAMES);
         if (foreign.isEmpty() && !names.contains(LOCK)) {
-            // The lock file is created before anything else. Without it, the files in the directories are not from a
-            // database.
+            // BlockDB creates the lock file before anything else. If it is missing, the files here are not from a
+            // database, even if they have familiar names.
             for (String name : names) {
                 Path path = root.resolve(name);
                 if (!fileSystem.isDirectory(path)
@@ -289,10 +307,11 @@ public final class DataDirectory implements Closeable {
     }
 
     /**
-     * Whether other files prove that the ledger had blocks on disk. A ledger that lost all its segments is damaged and
-     * needs a repair. It must not be mistaken for a new directory.
+     * Returns whether the anchor, the record of the last clean close or the manifest shows that the ledger once had
+     * blocks. A ledger that lost all its segments is corrupt and needs repair, so it must not be mistaken for a new
+     * directory.
      */
-    private static boolean remembersLedger(FileSystem fileSystem, Path root) throws IOException {
+    private static boolean hasTracesOfLedger(FileSystem fileSystem, Path root) throws IOException {
         if (AnchorFormat.readUnverified(fileSystem, root.resolve(KEYS)) != null) {
             return true;
         }
@@ -305,8 +324,8 @@ public final class DataDirectory implements Closeable {
         }
         try {
             IndexVersion version = Manifest.read(fileSystem, root.resolve(INDEX));
-            LedgerPoint reached = version == null ? null : version.reached();
-            return reached != null && !reached.isGenesis();
+            LedgerPoint indexedUpTo = version == null ? null : version.reached();
+            return indexedUpTo != null && !indexedUpTo.isGenesis();
         } catch (CorruptionException | UnsupportedFormatException e) {
             LOG.debug("the manifest cannot be read: {}", e.toString());
             return false;
@@ -317,8 +336,8 @@ public final class DataDirectory implements Closeable {
         FileSystem.Lock lock;
         try {
             lock = DirectoryLock.shared(fileSystem, root);
-        } catch (IOException noLockToBeHad) {
-            LOG.debug("reading {} without a lock: {}", root, noLockToBeHad.toString());
+        } catch (IOException lockUnavailable) {
+            LOG.debug("reading {} without a lock: {}", root, lockUnavailable.toString());
             return null;
         }
         if (lock == null) {
@@ -333,18 +352,27 @@ public final class DataDirectory implements Closeable {
                 + (holder == null ? "another process" : holder) + "; only one process may write to it");
     }
 
-    /** The process that has the database open for writing, such as "process 12 on host a". Null if none is known. */
+    /**
+     * Describes the process that has the database open for writing, such as "process 12 on host a". Returns null if
+     * none is known.
+     */
     public @Nullable String writer() {
         return OwnerFile.writer(fileSystem, root);
     }
 
-    /** The files for the writer of this directory. They refuse every change once there may be another writer. */
+    /**
+     * Returns the file system for this directory's writer. It is fenced: it rejects every modification once there may
+     * be another writer.
+     */
     public FileSystem fencedFiles() {
         FileSystem fenced = lock == null ? fileSystem : lock.fence(fileSystem);
         return ledgerLock == null ? fenced : ledgerLock.fence(fenced);
     }
 
-    /** As {@link DirectoryLock#check}. */
+    /**
+     * Checks that this process still holds its write locks, and throws an {@link IOException} if there may be another
+     * writer. Does nothing if the directory is open read-only.
+     */
     public void checkLock() throws IOException {
         if (lock != null) {
             lock.check();
@@ -355,11 +383,11 @@ public final class DataDirectory implements Closeable {
     }
 
     /**
-     * Creates the subdirectories and syncs their names. For a new database, the names of all ancestors are synced as
-     * well, even if they already existed: a process that crashed here may have created them without syncing.
+     * Creates the missing subdirectories, and fsyncs their parent. For a new database, all ancestor directories are
+     * synced too, even if they already existed: a process that crashed here may have created them without syncing.
      */
-    private void createSubdirectories(boolean born) throws IOException {
-        boolean created = !born;
+    private void createSubdirectories(boolean initialised) throws IOException {
+        boolean created = !initialised;
         for (Path directory : List.of(ledger(), index(), keys())) {
             if (!fileSystem.exists(directory)) {
                 fileSystem.createDirectories(directory);
@@ -371,16 +399,16 @@ public final class DataDirectory implements Closeable {
         }
         Path ancestor = root.toAbsolutePath().getParent();
         try {
-            for (; !born && ancestor != null; ancestor = ancestor.getParent()) {
+            for (; !initialised && ancestor != null; ancestor = ancestor.getParent()) {
                 fileSystem.syncDirectory(ancestor);
             }
         } catch (AccessDeniedException e) {
-            // This user cannot read the directory, so he did not create it or anything above it.
+            // This user cannot read the ancestor, and so did not create it or any directory above it.
             LOG.debug("{} cannot be synced: {}", ancestor, e.toString());
         }
     }
 
-    private static void refuseBrokenLink(FileSystem fileSystem, Path path) throws IOException {
+    private static void rejectBrokenLink(FileSystem fileSystem, Path path) throws IOException {
         Path target = fileSystem.linkTarget(path);
         if (target != null && !fileSystem.exists(path)) {
             throw new IOException(
@@ -393,7 +421,7 @@ public final class DataDirectory implements Closeable {
         if (target == null) {
             return;
         }
-        refuseBrokenLink(fileSystem, ledger());
+        rejectBrokenLink(fileSystem, ledger());
         LOG.warn(
                 "{} is a symbolic link to {}. A copy of the data directory keeps the link, so its writes would go to this"
                         + " ledger. Mount the volume at ledger/ instead",
@@ -401,18 +429,22 @@ public final class DataDirectory implements Closeable {
                 target);
     }
 
-    /** Keeps out a writer that reaches the same ledger through another data directory. */
-    private void lockLedger(boolean born) throws IOException {
+    /**
+     * Locks {@code ledger/} separately if it is a symbolic link or a mount point. This excludes a writer that reaches
+     * the same ledger through another data directory.
+     */
+    private void lockLedger(boolean initialised) throws IOException {
         Path target = fileSystem.linkTarget(ledger());
         if (target == null && !fileSystem.isMountPoint(ledger())) {
             return;
         }
-        if (born && fileSystem.list(ledger()).stream().noneMatch(SEGMENT.asMatchPredicate())) {
-            return; // The wrong volume may be mounted. The open will refuse, and must leave it as it is.
+        if (initialised && fileSystem.list(ledger()).stream().noneMatch(SEGMENT.asMatchPredicate())) {
+            return; // The wrong volume may be mounted. Opening will fail, and must not modify it.
         }
-        // A link may lead into another data directory, whose writer holds only the lock of that directory.
-        boolean ofAnother = target != null && target.endsWith(LEDGER) && fileSystem.exists(target.resolveSibling(LOCK));
-        Path file = target != null && ofAnother ? target.resolveSibling(LOCK) : ledger().resolve(LOCK);
+        // The link may point into another data directory, whose writer holds only that directory's lock.
+        boolean inOtherDataDirectory =
+                target != null && target.endsWith(LEDGER) && fileSystem.exists(target.resolveSibling(LOCK));
+        Path file = target != null && inOtherDataDirectory ? target.resolveSibling(LOCK) : ledger().resolve(LOCK);
         ledgerLock = DirectoryLock.exclusive(fileSystem, Objects.requireNonNull(file.getParent()));
         if (ledgerLock == null) {
             throw new DatabaseInUseException("the ledger at " + ledger() + " is in use through another data directory,"
@@ -444,22 +476,22 @@ public final class DataDirectory implements Closeable {
         return root.resolve(RAFT);
     }
 
-    /** The file that marks the directory of a member of a cluster. */
+    /** Returns the path of the file that marks a data directory as that of a cluster member. */
     public static Path memberMarkIn(Path root) {
         return root.resolve(MEMBER_MARK);
     }
 
-    /** The file that marks a restore to the past. */
+    /** Returns the path of the file that marks a directory as restored to an earlier point in time. */
     public static Path pastMarkIn(Path root) {
         return root.resolve(PAST);
     }
 
-    /** The file that marks a snapshot backup. */
+    /** Returns the path of the file that marks a directory as a snapshot backup. */
     public static Path backupMarkIn(Path root) {
         return root.resolve(BackupFormat.FILE_NAME);
     }
 
-    /** Whether a directory is the data directory of a member of a cluster, or a shard in one. */
+    /** Returns whether a directory is the data directory of a cluster member, or a shard's directory inside one. */
     public static boolean belongsToMember(FileSystem fileSystem, Path root) throws IOException {
         Path parent = root.toAbsolutePath().normalize().getParent();
         return (fileSystem.isDirectory(root) && fileSystem.exists(root.resolve(MEMBER_MARK)))
@@ -476,7 +508,7 @@ public final class DataDirectory implements Closeable {
         return root.resolve(QUARANTINE);
     }
 
-    /** Closes the directory after a failure. Further failures are added to the first one. */
+    /** Closes the directory after a failure. An exception from closing is added to {@code failure} as suppressed. */
     public void closeAfter(Throwable failure) {
         try {
             close();

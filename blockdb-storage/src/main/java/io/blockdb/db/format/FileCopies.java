@@ -8,10 +8,10 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * Copies or links single files. Each file gets its name after it is complete and synced. The caller syncs the
- * directory.
+ * Copies, links and writes single files atomically. Each file is created under a temporary name, and renamed once it is
+ * complete and synced. The caller must sync the directory.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 public final class FileCopies {
     private static final int CHUNK = 1 << 20;
@@ -31,20 +31,20 @@ public final class FileCopies {
         }
         fileSystem.rename(temporary, to);
         if (fileSystem.exists(temporary)) {
-            // If both names already were the same file, the rename did nothing.
+            // If both names were already links to the same file, the rename did nothing and left the temporary name.
             fileSystem.delete(temporary);
         }
         return true;
     }
 
-    /** Copies a file, replacing an existing one. */
+    /** Copies a file, replacing any existing one. If {@code secret} is true, only the owner can read the copy. */
     public void copy(Path from, Path to, boolean secret) throws IOException {
         try (ReadableFile in = fileSystem.openForReading(from)) {
             copy(in, to, secret);
         }
     }
 
-    /** Copies an open file, replacing an existing one. */
+    /** Copies an open file, replacing any existing one. If {@code secret} is true, only the owner can read the copy. */
     public void copy(ReadableFile in, Path to, boolean secret) throws IOException {
         Path temporary = temporary(to);
         try (WritableFile out = secret ? fileSystem.createPrivate(temporary) : fileSystem.create(temporary)) {
@@ -68,7 +68,7 @@ public final class FileCopies {
         fileSystem.rename(temporary, to);
     }
 
-    /** Whether a file exists and has the same content as an open one. */
+    /** Returns whether the file {@code other} exists and has the same content as the open file {@code left}. */
     public boolean same(ReadableFile left, Path other) throws IOException {
         if (!fileSystem.exists(other) || left.size() != fileSystem.size(other)) {
             return false;
@@ -78,8 +78,8 @@ public final class FileCopies {
             byte[] found = new byte[CHUNK];
             long at = 0;
             for (int length; (length = left.read(at, expected, 0, CHUNK)) > 0; at += length) {
-                int there = right.read(at, found, 0, CHUNK);
-                if (!Arrays.equals(expected, 0, length, found, 0, Math.max(0, there))) {
+                int otherLength = right.read(at, found, 0, CHUNK);
+                if (!Arrays.equals(expected, 0, length, found, 0, Math.max(0, otherLength))) {
                     return false;
                 }
             }

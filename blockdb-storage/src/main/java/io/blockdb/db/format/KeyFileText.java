@@ -3,17 +3,17 @@ package io.blockdb.db.format;
 import io.blockdb.proof.SavedText;
 
 /**
- * Decodes a key file that an editor or a password manager may have saved.
+ * Decodes the text of a key file whose encoding or white space an editor or a password manager may have changed.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class KeyFileText {
     private KeyFileText() {}
 
     /**
-     * The text of a file in UTF-8 or UTF-16. It has no byte order mark, its lines end with a line feed, and its only
-     * other white space is the plain space. Line ends may have become spaces or be lost, so a parser must not rely on
-     * them.
+     * Decodes a file in UTF-8 or UTF-16, removes byte order marks, and normalises line ends to line feeds and other
+     * white space to spaces. The file's line ends may already have been replaced by spaces or lost, so a parser must
+     * not rely on them.
      */
     public static String decode(byte[] file) {
         return SavedText.decode(file)

@@ -11,26 +11,25 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * The format of {@code BACKUPS}, the list of the known backups of a database. An erasure does not change backups, so
- * {@code erase} lists them.
+ * The format of the file {@code BACKUPS}, which lists the known snapshot backups of a database. An erasure does not
+ * change those backups, so {@code erase} lists them for the user.
  *
- * <p>One line of UTF-8 for each directory, oldest first:
- *
+ * <p>There is one line of UTF-8 for each backup directory, oldest first:
  * <pre>
  *   CRC32C of the rest of the line, 8 hex digits | space | time, microseconds since the epoch | space
  *   | height of the newest block | space | absolute path, with %XX for control characters and the percent sign | \n
  * </pre>
  *
- * <p>The list is information for people; no read and no proof depends on it. It is replaced atomically, under a
- * temporary name that is then renamed. A line may be deleted by hand together with its backup.
+ * <p>The list is only informational: no read or proof depends on it. It is replaced atomically, by renaming a temporary
+ * file. An operator may delete a line together with its backup.
  *
- * <p>History: BlockDB 0.1.
+ * <p>All releases from BlockDB 0.1 use this format.
  */
 public final class KnownBackups {
     public static final String FILE_NAME = "BACKUPS";
     static final String TEMPORARY_NAME = FILE_NAME + ".tmp";
 
-    /** The file with the lists of all members. */
+    /** The name of the file that lists the snapshot backups of all cluster members. */
     public static final String ALL_NAME = "BACKUPS_ALL";
 
     private static final Pattern LINE = Pattern.compile("([0-9]{1,18}) ([0-9]{1,18}) (.+)");
@@ -38,19 +37,19 @@ public final class KnownBackups {
     private KnownBackups() {}
 
     /**
-     * A backup.
+     * One snapshot backup in the list.
      *
-     * @param directory its absolute path
-     * @param timeMicros when it was last updated, in microseconds since the Unix epoch
-     * @param height height of its newest block
+     * @param directory the backup's absolute path
+     * @param timeMicros when the backup was last updated, in microseconds since the Unix epoch
+     * @param height the height of the backup's newest block
      */
     public record KnownBackup(Path directory, long timeMicros, long height) {}
 
     /**
-     * Reads the list.
+     * Reads the file {@code BACKUPS} in a data directory.
      *
-     * @return the known backups; empty if there is no list
-     * @throws CorruptionException if a line is damaged
+     * @return the known backups; empty if there is no such file
+     * @throws CorruptionException if a line is corrupt
      */
     public static List<KnownBackup> read(FileSystem fileSystem, Path root) throws IOException {
         return CheckedLines.read(
@@ -75,7 +74,7 @@ public final class KnownBackups {
         write(fileSystem, root, all);
     }
 
-    /** As {@link #record}, but keeps the line that a directory has. */
+    /** Durably adds those of the given backups whose directories are not listed yet. Existing lines are kept. */
     public static synchronized void addMissing(FileSystem fileSystem, Path root, List<KnownBackup> backups)
             throws IOException {
         Map<Path, KnownBackup> all = new LinkedHashMap<>();

@@ -13,13 +13,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file {@code MEMBERS}: where the members of a ledger's cluster were last known to be. A member keeps it current,
- * and backups carry it. So a restored server knows whom to ask before it replaces the cluster.
+ * The file {@code MEMBERS}, which holds the last known addresses of the members of a ledger's cluster. Each member
+ * keeps it current, and backups include it, so that a restored server can contact those members before it replaces the
+ * cluster.
  *
- * <p>It is UTF-8, with the ledger's id on the first line and one address on each further line.
+ * <p>The file is UTF-8, with the ledger's id on the first line and one address on each further line.
  *
- * @param ledgerId in hex
- * @param addresses host and Raft port of each member
+ * @param ledgerId the ledger's id, in hex
+ * @param addresses the host and Raft port of each member
  */
 public record MemberList(String ledgerId, List<String> addresses) {
     public static final String FILE_NAME = "MEMBERS";
@@ -29,7 +30,7 @@ public record MemberList(String ledgerId, List<String> addresses) {
     private static final int LENGTH_MAX = 64 << 10;
     private static final Pattern ADDRESS = Pattern.compile("(\\[[\\w:.%]+\\]|[\\w.-]+):[0-9]{1,5}");
 
-    /** The list in a directory, or null if there is none. */
+    /** Reads the file {@code MEMBERS} in a directory. Returns null if there is none. */
     public static @Nullable MemberList read(FileSystem fileSystem, Path root) throws IOException {
         Path path = root.resolve(FILE_NAME);
         if (!fileSystem.exists(path)) {
@@ -50,13 +51,16 @@ public record MemberList(String ledgerId, List<String> addresses) {
         return new MemberList(lines.get(0), lines.subList(1, lines.size()));
     }
 
-    /** Replaces the list in a directory. */
+    /** Atomically writes or replaces the file {@code MEMBERS} in a directory. */
     public void write(FileSystem fileSystem, Path root) throws IOException {
         byte[] bytes = (ledgerId + "\n" + String.join("\n", addresses) + "\n").getBytes(UTF_8);
         AtomicFileWriter.write(fileSystem, root, FILE_NAME, TEMPORARY_NAME, bytes, bytes.length);
     }
 
-    /** Copies the list of a directory, if it has one. A damaged list stops no backup and no restore. */
+    /**
+     * Copies the file {@code MEMBERS} between directories, if it exists. It is not parsed, so a corrupt file cannot
+     * stop a backup or a restore.
+     */
     public static void copy(FileSystem fileSystem, Path from, Path to) throws IOException {
         if (fileSystem.exists(from.resolve(FILE_NAME))) {
             new FileCopies(fileSystem).copy(from.resolve(FILE_NAME), to.resolve(FILE_NAME), false);

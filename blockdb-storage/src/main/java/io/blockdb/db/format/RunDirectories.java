@@ -8,16 +8,22 @@ import io.blockdb.proof.MerkleTree;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** The directories in {@code index/} that have the runs of proved tables. */
+/**
+ * Names and deletes the subdirectories of {@code index/} that hold the sorted runs from which state proofs are built,
+ * one for each proved table.
+ */
 public final class RunDirectories {
-    /** The name of a directory begins like this if verify builds runs in it. */
+    /** The name prefix of the temporary directories in which {@code verify} builds its own runs. */
     public static final String TEMPORARY = "blockdb-verify-";
 
     private static final String PREFIX = "state-";
 
     private RunDirectories() {}
 
-    /** A table's name may not be a file's name, so its directory is named by a hash. */
+    /**
+     * Returns the name of a table's run directory. It is derived from a hash, because a table name may not be a valid
+     * file name.
+     */
     public static String nameOf(TableName table) {
         return PREFIX
                 + MerkleTree.leafHash(table.toString().getBytes(UTF_8))
@@ -25,12 +31,12 @@ public final class RunDirectories {
                         .substring(0, 32);
     }
 
-    /** Whether a name in {@code index/} is that of such a directory. */
+    /** Returns whether a name in {@code index/} is that of a proved table's run directory. */
     public static boolean isName(String name) {
         return name.startsWith(PREFIX);
     }
 
-    /** Deletes a temporary directory with the directories of its tables, if it exists. */
+    /** Deletes a temporary directory of {@code verify}, including the run directories in it, if it exists. */
     public static void deleteTemporary(FileSystem files, Path directory) throws IOException {
         if (files.exists(directory)) {
             for (String name : files.list(directory)) {

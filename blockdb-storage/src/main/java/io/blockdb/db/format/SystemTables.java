@@ -19,8 +19,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The names of the system tables, and the encoding of their values (LEDGER.md, section System tables). Fields have a
- * fixed order, so every replica writes the same bytes. Each table's {@code SystemTable} has its rules.
+ * The names of the system tables, and the JSON encoding of their values (LEDGER.md, section System tables). Fields are
+ * written in a fixed order, so every replica produces the same bytes. The validation rules of each table are in its
+ * {@code SystemTable} subclass.
  */
 public final class SystemTables {
     public static final TableName FORMAT = TableName.of("_format");
@@ -42,7 +43,10 @@ public final class SystemTables {
     public static final TableName BREAKS = TableName.of("_breaks");
     public static final TableName TOTALS = Totals.TABLE;
 
-    /** The tables whose entries change the rules for later entries. */
+    /**
+     * The system tables whose entries can affect the validation of later entries, and which {@code verify} therefore
+     * interprets.
+     */
     public static final Set<TableName> KNOWN = Set.of(
             FORMAT,
             KEYS,
@@ -67,16 +71,16 @@ public final class SystemTables {
     public static final int REQUEST_ID_LENGTH_MAX = 128;
 
     /**
-     * The most bytes of leaf data in the entry of a request id: author and table, then author, a zero byte and the id
-     * as the key.
+     * The maximum size in bytes of the leaf data of an entry in {@code _requests}. The author counts twice, because the
+     * key consists of the author, a zero byte and the request id.
      */
     public static final int REQUEST_ENTRY_BYTES =
             EntryLeaf.FIXED + 2 * EntryLeaf.AUTHOR_LENGTH_MAX + "_requests".length() + 1 + REQUEST_ID_LENGTH_MAX;
 
-    /** How long a request id is valid: 24 hours, in microseconds. */
+    /** How long a request id deduplicates retries: 24 hours, in microseconds. */
     public static final long REQUEST_LIFETIME_MICROS = 24L * 60 * 60 * 1_000_000;
 
-    /** The longest user-supplied text in a value of a system table, in bytes of UTF-8. */
+    /** The maximum length of a user-supplied string in a system table's value, in bytes of UTF-8. */
     static final int TEXT_LENGTH_MAX = 4096;
 
     public static final JsonFactory JSON = new JsonFactory();
@@ -84,9 +88,10 @@ public final class SystemTables {
     private SystemTables() {}
 
     /**
-     * Checks that a text can become part of a value.
+     * Checks that a user-supplied string can be stored in a system table's value.
      *
-     * @throws IllegalArgumentException if it is too long or not valid Unicode
+     * @param what the name of the string, for the error message
+     * @throws IllegalArgumentException if the string is too long or not valid Unicode
      */
     public static void checkText(String what, String text) {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
@@ -103,7 +108,10 @@ public final class SystemTables {
         return ByteBuffer.allocate(8).putLong(sequence).array();
     }
 
-    /** The sequence in a key of {@code _erasures}, or -1 if the key is invalid. */
+    /**
+     * Decodes a key of {@code _erasures}, and returns the sequence of the erased entry, or -1 if the key has the wrong
+     * length.
+     */
     public static long erasedSequence(byte[] array, int offset, int length) {
         return length == Long.BYTES ? ByteBuffer.wrap(array).getLong(offset) : -1;
     }
@@ -122,7 +130,7 @@ public final class SystemTables {
         void write(JsonGenerator out) throws IOException;
     }
 
-    /** Encodes a JSON object. */
+    /** Returns the UTF-8 bytes of a JSON object with the given fields. */
     public static byte[] json(Fields fields) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (JsonGenerator out = JSON.createGenerator(bytes)) {
@@ -135,7 +143,10 @@ public final class SystemTables {
         return bytes.toByteArray();
     }
 
-    /** Parses a JSON object whose fields are strings, numbers and booleans. Returns them as text. */
+    /**
+     * Parses a flat JSON object whose values are strings, numbers and booleans. Returns each value as a string, by
+     * field name.
+     */
     public static Map<String, String> parse(byte[] value) throws CorruptionException {
         Map<String, String> fields = new LinkedHashMap<>();
         try (JsonParser in = JSON.createParser(value)) {

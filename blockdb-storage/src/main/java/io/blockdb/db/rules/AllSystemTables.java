@@ -5,7 +5,7 @@ import io.blockdb.db.Operation;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** All system tables. */
+/** The registry of all {@link SystemTable} implementations, with look-up by operation or by table name. */
 public final class AllSystemTables {
     private static final List<SystemTable> ALL = List.of(
             new FeatureVersionTable(),
@@ -28,7 +28,11 @@ public final class AllSystemTables {
 
     private AllSystemTables() {}
 
-    /** The table that an operation writes to. */
+    /**
+     * Returns the system table that an operation writes to.
+     *
+     * @throws IllegalArgumentException if the operation is a put or a delete, which no system table handles
+     */
     static SystemTable of(Operation operation) {
         for (SystemTable table : ALL) {
             if (table.keyOf(operation) != null) {
@@ -38,7 +42,7 @@ public final class AllSystemTables {
         throw new IllegalArgumentException("no system table takes " + operation);
     }
 
-    /** The system table with a name, or null if no class here defines its rules. */
+    /** Returns the system table with the given name, or null if no {@link SystemTable} implements that table. */
     public static @Nullable SystemTable named(TableName name) {
         for (SystemTable table : ALL) {
             if (table.name().equals(name)) {

@@ -25,29 +25,33 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides the batches of one proposal, in order, by the rules of {@code _format}. The result depends only on the ledger
- * and the proposal: this class reads no clock, no settings and no random numbers.
+ * Validates the batches of one proposal in order, and accepts or rejects each. The ledger's feature version selects the
+ * rules. Validation is deterministic: it depends only on the ledger and the proposal, and reads no clock, settings or
+ * random numbers.
  *
+ * <p>Each batch goes through these checks. A rejected batch changes nothing.
  * <ol>
- *   <li>Check the request id. If it is in {@code _requests} and has not expired, the batch must be the same as the
- *       earlier one and gets the same answer. Otherwise it is refused.
- *   <li>Check that no open part is in the way ({@link PartRules}).
- *   <li>Check the conditions. They are read at the time of the proposal, as everything else. If one does not hold, the
- *       batch is refused.
- *   <li>If implicit tables are off, check that all tables were created ({@link RulesTable}).
- *   <li>Compare each operation with the existing entries. It adds an entry, or it matches an existing entry, or it is
- *       refused.
- *   <li>If all operations match existing entries, the batch is a repetition of an earlier batch, or a single operation;
- *       anything else is refused. If only some match, the batch is refused. A refused batch changes nothing.
- *   <li>Check that the proposer knew the newest rules of the tables, and has found no value that fails one.
- *   <li>If the batch adds entries and has a request id, add one more entry for the id.
- *   <li>Check the unique indexes ({@link UniqueRule}).
+ *   <li>Idempotency. If {@code _requests} has an unexpired entry for the batch's request id, an identical batch gets
+ *       the earlier result, and a different one is rejected.
+ *   <li>Locks. The batch must not conflict with a prepared cross-shard transaction ({@link PartRules}).
+ *   <li>Conditions. All must hold at the time of the proposal ({@link ConditionRules}).
+ *   <li>Tables. If implicit tables are disabled, each table that is written must have been created
+ *       ({@link RulesTable}).
+ *   <li>Operations. Each one adds an entry, repeats an existing entry, or causes the batch to be rejected.
+ *   <li>Repeats. A batch in which every operation repeats an entry succeeds without adding any, provided that it has a
+ *       single operation or repeats one whole earlier batch. Any other batch with a repeat is rejected.
+ *   <li>Constraints. The proposer must have checked the values against the tables' latest constraints, and found no
+ *       violation.
+ *   <li>If the batch adds entries and has a request id, one more entry is added for the id.
+ *   <li>Uniqueness. The entries must not violate a unique index ({@link UniqueRule}).
  * </ol>
  *
- * <p>Threading: the committer only. One object decides one proposal.
+ * <p>Threading: confined to the thread that holds the commit lock. Each instance validates one proposal.
  */
 public final class BatchDecider implements Decider {
-    /** From this many operations on, looking for their keys together is faster. */
+    /**
+     * The minimum number of operations for which it is faster to look up all keys of a batch together than one by one.
+     */
     private static final int LARGE_BATCH = 8;
 
     private final DecisionView view;
@@ -58,14 +62,21 @@ public final class BatchDecider implements Decider {
     private final long timestamp;
     private final long now;
 
-    /** Null below the level that has unique indexes. */
+    /**
+     * The check of unique indexes. Created on first use, so it stays null while the feature version is too low for
+     * them.
+     */
     private @Nullable UniqueRule unique;
 
     /**
-     * @param ledgerId id of the ledger, even if this proposal founds it
-     * @param timestamp the time that the new block will have
-     * @param now the time of the proposal, which decides what has expired. It is earlier than {@code timestamp} if the
-     *     previous block has a later time
+     * Creates the validator for one proposal.
+     *
+     * @param open the prepared, unresolved parts of cross-shard transactions before the proposal, in ledger order
+     * @param level the ledger's feature version before the proposal
+     * @param ledgerId the id of the ledger, even if this proposal only creates it
+     * @param timestamp the timestamp of the new block, in microseconds since the epoch
+     * @param now the time of the proposal in the same unit, which determines what has expired. It is earlier than
+     *     {@code timestamp} if the previous block has a later time
      */
     public BatchDecider(
             DecisionView view,
@@ -90,7 +101,10 @@ public final class BatchDecider implements Decider {
         return systemRules.tablesChanged();
     }
 
-    /** The parts that are open after the batches so far. */
+    /**
+     * Returns the parts of cross-shard transactions that are prepared but unresolved after the batches validated so
+     * far.
+     */
     public List<OpenPart> openParts() {
         return parts.open();
     }
@@ -131,6 +145,12 @@ public final class BatchDecider implements Decider {
         }
     }
 
+    /**
+     * Returns the earlier result if the batch is a retry with the same request id, or null if it has no id that is
+     * still on record.
+     *
+     * @throws RefusedException if the id was used for a different batch
+     */
     private @Nullable Decision decideRequest(Batch batch) throws IOException {
         byte[] requestId = batch.requestId();
         if (requestId == null) {
@@ -181,20 +201,20 @@ public final class BatchDecider implements Decider {
     private Decision decideOperations(Batch batch, Operation.@Nullable Step step) throws IOException {
         List<Operation> operations = batch.operations();
         List<Planned> added = new ArrayList<>(operations.size() + 1);
-        List<Integer> standingOperations = new ArrayList<>(0);
+        List<Integer> repeatedOperations = new ArrayList<>(0);
         List<Long> sequences = new ArrayList<>(0);
         List<Integer> duplicates = new ArrayList<>(0);
-        checkKeysOnce(operations);
+        checkKeysDistinct(operations);
         RulesTable.checkTables(batch, systemRules);
         BitSet notIndexed = notIndexed(operations);
         for (int i = 0; i < operations.size() - (step == null ? 0 : 1); i++) {
-            Finding finding = find(batch, i, added, notIndexed.get(i));
+            Finding finding = validateOperation(batch, i, added, notIndexed.get(i));
             if (finding == null) {
                 duplicates.add(i);
             } else if (finding instanceof Finding.Adds adds) {
                 added.add(adds.entry());
             } else if (finding instanceof Finding.Stands stands) {
-                standingOperations.add(i);
+                repeatedOperations.add(i);
                 sequences.add(stands.sequence());
             }
         }
@@ -202,10 +222,10 @@ public final class BatchDecider implements Decider {
             throw new DuplicateKeyException(duplicates, duplicateMessage(operations, duplicates));
         }
         if (added.isEmpty() && step == null) {
-            return alreadyStored(standingOperations, sequences);
+            return alreadyStored(repeatedOperations, sequences);
         }
-        if (!standingOperations.isEmpty()) {
-            throw partlyStored(standingOperations);
+        if (!repeatedOperations.isEmpty()) {
+            throw partlyStored(repeatedOperations);
         }
         RulesTable.checkValues(batch, systemRules);
         if (step instanceof Operation.Prepare prepare) {
@@ -221,7 +241,11 @@ public final class BatchDecider implements Decider {
         return new Decision.Added(view.accept(batch.authorUtf8(), added), entries);
     }
 
-    /** Looks for the keys of a large batch together, if it begins with a put to a write-once table. */
+    /**
+     * Returns the indexes of the puts whose keys are certainly not in the LSM index, found by one bulk look-up. This is
+     * done only for a large batch that begins with a put to a write-once table, and only for that table. Otherwise the
+     * set is empty.
+     */
     private BitSet notIndexed(List<Operation> operations) {
         return operations.size() >= LARGE_BATCH
                         && operations.get(0) instanceof Operation.Put put
@@ -254,7 +278,7 @@ public final class BatchDecider implements Decider {
                 SystemTables.requestKey(batch.author(), requestId), timestamp + SystemTables.REQUEST_LIFETIME_MICROS));
     }
 
-    private static void checkKeysOnce(List<Operation> operations) {
+    private static void checkKeysDistinct(List<Operation> operations) {
         if (operations.size() == 1) {
             return;
         }
@@ -282,24 +306,26 @@ public final class BatchDecider implements Decider {
     }
 
     /**
-     * Decides one operation. Returns null if its write-once key has another value.
+     * Validates one operation of a batch. Returns null if it is a put to a write-once key that already has another
+     * value.
      *
+     * @param number the operation's index in the batch
      * @param added the entries that earlier operations of the batch add
-     * @param notIndexed true if the index is known to lack its key
+     * @param notIndexed true if the operation's key is known to be absent from the LSM index
      */
-    private @Nullable Finding find(Batch batch, int number, List<Planned> added, boolean notIndexed)
+    private @Nullable Finding validateOperation(Batch batch, int number, List<Planned> added, boolean notIndexed)
             throws IOException {
         Operation operation = batch.operations().get(number);
         if (operation instanceof Operation.Put put) {
-            return findPut(batch, number, put, notIndexed);
+            return validatePut(batch, number, put, notIndexed);
         }
         if (operation instanceof Operation.Delete delete) {
-            return findDelete(batch, number, delete);
+            return validateDelete(batch, number, delete);
         }
         return systemRules.find(operation, number, batch.salt(number), added);
     }
 
-    private @Nullable Finding findPut(Batch batch, int number, Operation.Put put, boolean notIndexed)
+    private @Nullable Finding validatePut(Batch batch, int number, Operation.Put put, boolean notIndexed)
             throws IOException {
         TableInfo table = clientTable(put.table(), number);
         byte[] salt = batch.salt(number);
@@ -342,7 +368,7 @@ public final class BatchDecider implements Decider {
         return view.valueEquals(current, put.value()) ? new Finding.Stands(current.sequence()) : null;
     }
 
-    private Finding findDelete(Batch batch, int number, Operation.Delete delete) throws IOException {
+    private Finding validateDelete(Batch batch, int number, Operation.Delete delete) throws IOException {
         if (clientTable(delete.table(), number).policy() != TablePolicy.VERSIONED) {
             throw new RefusedException(
                     Reason.NOT_VERSIONED,
@@ -379,8 +405,8 @@ public final class BatchDecider implements Decider {
     }
 
     /**
-     * Whether these sequences, in this order, are all client entries of a stored batch, or all its entries except the
-     * one of its request id.
+     * Returns whether the sequences, in the given order, make up a whole stored batch: either all its entries in user
+     * tables, or all its entries except the one for its request id.
      */
     private static boolean isWholeBatch(DecisionView.StoredBatch stored, List<Long> sequences) {
         List<Long> clientEntries = new ArrayList<>();

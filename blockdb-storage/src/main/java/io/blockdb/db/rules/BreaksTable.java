@@ -10,12 +10,15 @@ import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** {@code _breaks}: each {@link Break} once, however often and by however many members it is proposed. */
+/**
+ * The system table {@code _breaks}, which stores recording gaps ({@link Break}). Recording a gap is idempotent: it gets
+ * one entry, however often and by however many members it is proposed.
+ */
 public final class BreaksTable extends SystemTable {
-    /** The first level of the rules that has this table. */
+    /** The lowest feature version that supports {@code _breaks}. */
     public static final int LEVEL = 10;
 
-    /** The operation that writes the entry of a break. */
+    /** Returns the operation that records a recording gap in the ledger. */
     public static Operation recording(Break entry) {
         return new Operation.RecordBreak(entry.keyBytes(), entry.value());
     }
@@ -31,14 +34,14 @@ public final class BreaksTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(SystemOperation question) {
-        return ((Operation.RecordBreak) question.operation()).value();
+    byte[] valueOf(SystemOperation op) {
+        return ((Operation.RecordBreak) op.operation()).value();
     }
 
     @Override
-    Finding decide(SystemOperation question) throws IOException {
-        question.requireLevel(LEVEL, "a break");
-        return question.current() == null ? question.adds(valueOf(question)) : question.exists();
+    Finding decide(SystemOperation op) throws IOException {
+        op.requireLevel(LEVEL, "a break");
+        return op.current() == null ? op.adds(valueOf(op)) : op.exists();
     }
 
     @Override

@@ -9,12 +9,18 @@ import io.blockdb.proof.EntryLeaf;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
 
-/** Tells the writes of clients from the entries that servers write by themselves. */
+/**
+ * Counts the writes that clients have made in a block, ignoring the entries that servers write on their own, such as
+ * signing keys and table roots.
+ */
 public final class ClientWrites {
-    /** Ends the id of a transaction with which the members copy a definition by themselves. */
+    /**
+     * The suffix of the id of an internal transaction that copies a definition, such as a table or an index, between
+     * shards.
+     */
     public static final String DEFINITION_COPY_SUFFIX = "/definition";
 
-    private static final Set<TableName> UPKEEP = Set.of(
+    private static final Set<TableName> INTERNAL_TABLES = Set.of(
             SystemTables.KEYS,
             SystemTables.FORMAT,
             SystemTables.STATE,
@@ -25,31 +31,35 @@ public final class ClientWrites {
     private ClientWrites() {}
 
     /**
-     * Counts each put and delete of a block, and one for each other batch of a client, such as a new table or an
-     * erasure.
+     * Returns the number of client writes in a block. Each put and delete counts as one. So does each client batch
+     * without any, such as the creation of a table or an erasure.
      */
     public static int countIn(LedgerBlock block) throws CorruptionException {
         int writes = 0;
         int records = 0;
-        boolean ofClient = false;
+        boolean fromClient = false;
         for (int i = 0; i < block.entryCount(); i++) {
             EntryLeaf leaf = block.leaf(i);
-            // A batch of erasures by age ends with its progress.
-            boolean endsUpkeep = leaf.isOf(SystemTables.SWEEPS)
+            // Some internal batches are recognised by their last entry. A batch of age-based erasures ends with an
+            // entry in _sweeps.
+            boolean endsInternalBatch = leaf.isOf(SystemTables.SWEEPS)
                     || (leaf.isOf(SystemTables.TRANSACTIONS)
                             && (!isCommit(block.value(i).value()) || copiesDefinition(leaf)));
-            ofClient = !endsUpkeep && (ofClient || !UPKEEP.contains(leaf.table()));
+            fromClient = !endsInternalBatch && (fromClient || !INTERNAL_TABLES.contains(leaf.table()));
             records += leaf.table().isSystem() ? 0 : 1;
             if (!leaf.joined()) {
-                writes += ofClient ? Math.max(1, records) : 0;
+                writes += fromClient ? Math.max(1, records) : 0;
                 records = 0;
-                ofClient = false;
+                fromClient = false;
             }
         }
         return writes;
     }
 
-    /** Only the commit of a transaction counts. The members finish or abort an open one without any client. */
+    /**
+     * Returns whether a value of {@code _tx} records a commit decision. Aborts and the resolution of prepared parts do
+     * not count, because the members write those without a client.
+     */
     private static boolean isCommit(byte[] outcome) throws CorruptionException {
         return TransactionsTable.parse(outcome).committed() && DoneRecord.parse(outcome) == null;
     }

@@ -12,15 +12,19 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Decides whether the conditions of a batch hold, at the time of the proposal.
+ * Evaluates the conditions of a batch (key unchanged, key absent, range unchanged) at the time of the proposal.
  *
- * <p>Threading: the committer only.
+ * <p>Threading: confined to the thread that holds the commit lock.
  */
 final class ConditionRules {
     private final DecisionView view;
     private final long now;
 
-    /** @param now the time of the proposal, which decides what has expired */
+    /**
+     * Creates the evaluator for one proposal.
+     *
+     * @param now the time of the proposal, in microseconds since the epoch, which determines what has expired
+     */
     ConditionRules(DecisionView view, long now) {
         this.view = view;
         this.now = now;
@@ -29,26 +33,27 @@ final class ConditionRules {
     /**
      * Checks all conditions of one batch.
      *
-     * @throws ConflictException if one does not hold
-     * @throws RefusedException if one names a system table, or if the ranges have too many keys
+     * @throws ConflictException if a condition does not hold
+     * @throws RefusedException if a condition refers to a system table, other than to check permissions, or if the
+     *     ranges contain too many keys
      */
     void check(Batch batch) throws IOException {
-        boolean current = !batch.hasFormerRules();
+        boolean currentSemantics = !batch.hasFormerRules();
         int keysLeft = Batch.CONDITIONS_MAX;
         for (Condition condition : batch.conditions()) {
-            if (condition.table().isSystem() && !(current && condition.isOnRights())) {
+            if (condition.table().isSystem() && !(currentSemantics && condition.isOnRights())) {
                 throw new RefusedException(
                         Reason.INVALID,
                         List.of(),
                         "table '" + condition.table() + "' is BlockDB's own: a condition cannot name it");
             }
             if (condition instanceof Condition.Unchanged unchanged) {
-                long sequence = newest(unchanged.table(), unchanged.key(), current);
+                long sequence = newest(unchanged.table(), unchanged.key(), currentSemantics);
                 if (sequence < 0 || sequence != unchanged.sequence()) {
                     throw new ConflictException(unchanged, unchanged.key(), sequence);
                 }
             } else if (condition instanceof Condition.Absent absent) {
-                long sequence = newest(absent.table(), absent.key(), current);
+                long sequence = newest(absent.table(), absent.key(), currentSemantics);
                 if (sequence >= 0) {
                     throw new ConflictException(absent, absent.key(), sequence);
                 }
@@ -58,13 +63,19 @@ final class ConditionRules {
         }
     }
 
-    /** Sequence of the last change of a key, or -1 if the key is absent. */
+    /**
+     * Returns the sequence of a key's last change, or -1 if the key is absent, deleted or expired. If
+     * {@code seesErasures} is true, the erasure of its value counts as a change.
+     */
     private long newest(TableName table, byte[] key, boolean seesErasures) throws IOException {
         DecisionView.CurrentEntry entry = view.current(table, key);
         return entry == null ? -1 : lastChange(entry, seesErasures);
     }
 
-    /** As {@link #newest}, for the newest entry of the key. */
+    /**
+     * Returns the sequence of the last change of a key, given its newest entry: that entry's own sequence or, with
+     * {@code seesErasures}, that of its erasure. Returns -1 if the entry is a delete or has expired.
+     */
     private long lastChange(DecisionView.CurrentEntry entry, boolean seesErasures) throws IOException {
         if (entry.hides(now)) {
             return -1;
@@ -73,9 +84,11 @@ final class ConditionRules {
     }
 
     /**
-     * Checks every key of a range, deleted and expired ones too, and returns how many count against the limit.
+     * Checks that no key in a range has changed, including deleted and expired keys. Returns the number of keys that
+     * count against the batch's limit.
      *
-     * <p>Members jump over different keys. They still decide alike, because such a key neither conflicts nor counts.
+     * <p>Replicas may skip different dead keys. They still reach the same decision, because a skipped key neither
+     * conflicts nor counts.
      */
     private int checkRange(Condition.RangeUnchanged condition, int keysMax, Batch batch) throws IOException {
         boolean seesErasures = !batch.hasFormerRules();

@@ -20,23 +20,22 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code _credentials}: hashes of passwords and tokens, and accounts of single sign-on. The fields are written in this
- * order:
- *
+ * The system table {@code _credentials}, which stores password hashes, token hashes and single sign-on identities. Keys
+ * and values have this form, with the JSON fields in this order:
  * <pre>
  *   ID/password     {"scheme":"pbkdf2-hmac-sha256","rounds":600000,"salt":"…base64…","hash":"…base64…"}
  *   ID/token/TOKEN  {"scheme":"sha256","hash":"…base64…"}
  *   ID/identity     {"scheme":"oidc","issuer":"https://login.example.org","subject":"248289761001","name":"Ada"}
  * </pre>
  *
- * <p>Every value has a salt, so that it can be erased. A credential is erased before it is replaced, before its token
- * is revoked, and before its principal is removed: in the same batch or an earlier one. So no hash is kept longer than
- * it is used.
+ * <p>Every entry is salted, so that its value can be erased. A credential must be erased before it is replaced, its
+ * token is revoked or its principal is removed, in the same batch or an earlier one. No hash is therefore kept longer
+ * than it is in use.
  *
- * <p>History: level 1; identities since level 8.
+ * <p>The table exists from feature version 1. Identities need version 8.
  */
 public final class CredentialsTable extends SystemTable {
-    /** The level of the rules that identities need. */
+    /** The lowest feature version that supports single sign-on identities. */
     static final int IDENTITY_LEVEL = 8;
 
     private static final String IDENTITY = "/identity";
@@ -60,7 +59,7 @@ public final class CredentialsTable extends SystemTable {
         return (principal + IDENTITY).getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** The common prefix of all keys of a principal. No other keys have it. */
+    /** Returns the key prefix that all credentials of a principal share, and that no other key has. */
     public static byte[] prefix(String principal) {
         return (principal + "/").getBytes(StandardCharsets.US_ASCII);
     }
@@ -121,7 +120,7 @@ public final class CredentialsTable extends SystemTable {
         }
     }
 
-    /** The SHA-256 of a token's secret. */
+    /** Parses the value of a token's credential, and returns the SHA-256 of the token's secret. */
     public static byte[] tokenDigest(byte[] value) throws CorruptionException {
         try {
             return decoded(fields(value, TOKEN_SCHEME), "hash");
@@ -147,12 +146,15 @@ public final class CredentialsTable extends SystemTable {
         return Base64.getDecoder().decode(fields.getOrDefault(name, ""));
     }
 
-    /** Has no cause, because the message of the cause might contain a part of a secret. */
+    /**
+     * Returns the exception for an unparsable credential. It has no cause, because the parser's message might quote
+     * part of a secret.
+     */
     private static CorruptionException malformed() {
         return new CorruptionException(SystemTables.CREDENTIALS.toString(), 0, 0, "an entry does not parse");
     }
 
-    // ---- Deciding
+    // ---- Validating operations
 
     @Override
     byte @Nullable [] keyOf(Operation operation) {
@@ -168,73 +170,81 @@ public final class CredentialsTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(SystemOperation question) {
-        if (question.operation() instanceof Operation.SetIdentity set) {
+    byte[] valueOf(SystemOperation op) {
+        if (op.operation() instanceof Operation.SetIdentity set) {
             return value(set.identity());
         }
-        return question.operation() instanceof Operation.SetPassword set
+        return op.operation() instanceof Operation.SetPassword set
                 ? value(set.hash())
-                : value(((Operation.SetToken) question.operation()).digest());
+                : value(((Operation.SetToken) op.operation()).digest());
     }
 
     @Override
-    Finding decide(SystemOperation question) throws IOException {
-        if (question.operation() instanceof Operation.SetPassword set) {
-            PrincipalsTable.requireActive(question, set.principal());
-        } else if (question.operation() instanceof Operation.SetToken set) {
-            PrincipalsTable.requireActive(question, set.principal());
-            PrincipalsTable.requireActive(question, set.principal(), set.token());
-        } else if (question.operation() instanceof Operation.SetIdentity set) {
-            PrincipalsTable.requireActive(question, set.principal());
-            question.requireLevel(IDENTITY_LEVEL, "single sign-on");
+    Finding decide(SystemOperation op) throws IOException {
+        if (op.operation() instanceof Operation.SetPassword set) {
+            PrincipalsTable.requireActive(op, set.principal());
+        } else if (op.operation() instanceof Operation.SetToken set) {
+            PrincipalsTable.requireActive(op, set.principal());
+            PrincipalsTable.requireActive(op, set.principal(), set.token());
+        } else if (op.operation() instanceof Operation.SetIdentity set) {
+            PrincipalsTable.requireActive(op, set.principal());
+            op.requireLevel(IDENTITY_LEVEL, "single sign-on");
         }
-        GroupEntries.requireNoGroup(
-                question, PrincipalsTable.idIn(question.key().key()));
-        if (question.salt().length != EntryLeaf.SALT_LENGTH) {
-            throw question.refuse(Reason.INVALID, "a credential needs a salt");
+        GroupEntries.requireNoGroup(op, PrincipalsTable.idIn(op.key().key()));
+        if (op.salt().length != EntryLeaf.SALT_LENGTH) {
+            throw op.refuse(Reason.INVALID, "a credential needs a salt");
         }
-        DecisionView.CurrentEntry current = question.current();
-        byte[] value = valueOf(question);
-        if (current != null && !question.isErased(current) && question.isValue(current, value)) {
-            return question.exists();
+        DecisionView.CurrentEntry current = op.current();
+        byte[] value = valueOf(op);
+        if (current != null && !op.isErased(current) && op.isValue(current, value)) {
+            return op.exists();
         }
-        requireErased(question, question.key().key());
-        return question.adds(value);
+        requireErased(op, op.key().key());
+        return op.adds(value);
     }
 
-    /** @throws io.blockdb.db.RefusedException if a key has a value that neither this batch nor an earlier one erases */
-    static void requireErased(SystemOperation question, byte[] key) throws IOException {
-        DecisionView.CurrentEntry current = question.rules().view().current(SystemTables.CREDENTIALS, key);
-        if (current == null || question.isErased(current)) {
+    /**
+     * Checks that the credential with the given key is absent, already erased, or erased by an earlier operation of
+     * this batch.
+     *
+     * @throws io.blockdb.db.RefusedException if the credential would survive the batch
+     */
+    static void requireErased(SystemOperation op, byte[] key) throws IOException {
+        DecisionView.CurrentEntry current = op.rules().view().current(SystemTables.CREDENTIALS, key);
+        if (current == null || op.isErased(current)) {
             return;
         }
         byte[] erasure = SystemTables.erasureKey(current.sequence());
-        for (Planned entry : question.added()) {
+        for (Planned entry : op.added()) {
             if (entry.table().equals(SystemTables.ERASURES) && Arrays.equals(entry.key(), erasure)) {
                 return;
             }
         }
-        throw question.refuse(
+        throw op.refuse(
                 Reason.CREDENTIAL_CHANGED,
                 "a credential of this principal was changed concurrently (see _credentials, sequence "
                         + current.sequence() + "), and this batch does not erase it; try again");
     }
 
-    /** @throws io.blockdb.db.RefusedException if a principal has a credential that is not erased */
-    static void requireAllErased(SystemOperation question, String principal) throws IOException {
-        for (DecisionView.TableKey key : question.rules().view().keys(SystemTables.CREDENTIALS, prefix(principal))) {
-            requireErased(question, key.key());
+    /**
+     * Checks that no credential of a principal survives the batch that removes the principal.
+     *
+     * @throws io.blockdb.db.RefusedException if a credential is not erased, or the batch sets a new one
+     */
+    static void requireAllErased(SystemOperation op, String principal) throws IOException {
+        for (DecisionView.TableKey key : op.rules().view().keys(SystemTables.CREDENTIALS, prefix(principal))) {
+            requireErased(op, key.key());
         }
-        for (Planned entry : question.added()) {
+        for (Planned entry : op.added()) {
             if (entry.table().equals(SystemTables.CREDENTIALS)
                     && PrincipalsTable.idIn(entry.key()).equals(principal)) {
-                throw question.refuse(
+                throw op.refuse(
                         Reason.INVALID, "the batch sets a credential of a principal, and removes the principal");
             }
         }
     }
 
-    // ---- Verifying
+    // ---- Verifying stored entries
 
     @Override
     @Nullable

@@ -32,14 +32,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The existing entries while a batch is decided: those of all blocks so far, and the planned entries of the new block.
- * The entries of a batch are added when the whole batch is accepted.
+ * The entries that batch validation sees: those of all existing blocks, plus the <i>planned</i> entries, which the
+ * proposal's accepted batches will add to the new block. A batch's entries become planned only once the whole batch is
+ * accepted.
  *
- * <p>Threading: the committer only.
+ * <p>Threading: confined to the thread that holds the commit lock.
  */
 public final class DecisionView {
-    /** Initial capacity. Most proposals write one key. */
-    private static final int ENTRIES_USUAL = 2;
+    /** The initial capacity for planned entries. It is small because most proposals write one key. */
+    private static final int INITIAL_CAPACITY = 2;
 
     private final LsmIndex index;
     private final @Nullable Ledger ledger;
@@ -47,20 +48,26 @@ public final class DecisionView {
     /** Sequence of the first entry of the new block. */
     private final long firstSequence;
 
-    private final List<Planned> planned = new ArrayList<>(ENTRIES_USUAL);
+    private final List<Planned> planned = new ArrayList<>(INITIAL_CAPACITY);
     /** For each planned entry, the author of its batch. */
-    private byte[][] authors = new byte[ENTRIES_USUAL][];
+    private byte[][] authors = new byte[INITIAL_CAPACITY][];
     /** For each planned entry, the index of the first entry of its batch. */
-    private int[] batchStarts = new int[ENTRIES_USUAL];
+    private int[] batchStarts = new int[INITIAL_CAPACITY];
 
-    /** For each key, the index of its newest planned entry. Covers the first {@link #mapped} planned entries. */
+    /**
+     * Maps each key to the index of its newest entry in {@link #planned}. Built lazily, and covers only the first
+     * {@link #mapped} planned entries.
+     */
     private @Nullable Map<TableKey, Integer> newest;
 
     private int mapped;
 
     /**
-     * @param ledger null if the ledger has no block
-     * @param lastBlock reads single entries; shared by successive proposals
+     * Creates a view with no planned entries.
+     *
+     * @param ledger the ledger, or null if it has no block yet
+     * @param lastBlock the cache through which single entries are read, shared by successive proposals
+     * @param firstSequence the sequence of the new block's first entry
      */
     public DecisionView(LsmIndex index, @Nullable Ledger ledger, LastBlockCache lastBlock, long firstSequence) {
         this.index = index;
@@ -69,7 +76,7 @@ public final class DecisionView {
         this.firstSequence = firstSequence;
     }
 
-    /** A key of a table, for use in maps. */
+    /** A table name and a key, compared by content so that the pair can be a map key. */
     record TableKey(TableName table, byte[] key) {
         @Override
         public boolean equals(@Nullable Object other) {
@@ -82,7 +89,10 @@ public final class DecisionView {
         }
     }
 
-    /** The newest entry of a key. It is either planned or in the index. */
+    /**
+     * The newest entry of a key. Either {@code planned} is set, for an entry of the new block, or {@code indexed}, for
+     * an entry of an existing block.
+     */
     record CurrentEntry(
             long sequence,
             @Nullable Planned planned,
@@ -96,9 +106,12 @@ public final class DecisionView {
         }
     }
 
-    /** The content of an entry. The value is null if it was erased or not requested. */
+    /**
+     * The content of a stored or planned entry. For a stored entry, {@code value} is null if it was erased or was not
+     * read.
+     */
     record Entry(int kind, TableName table, byte[] key, int saltLength, boolean erased, byte @Nullable [] value) {
-        /** Whether the entry is the given put or delete. An erased value counts as equal. */
+        /** Returns whether this entry has the given kind, table, key and value. An erased value matches any value. */
         boolean matches(int otherKind, TableName otherTable, byte[] otherKey, byte[] otherValue) {
             return kind == otherKind
                     && table.equals(otherTable)
@@ -115,18 +128,22 @@ public final class DecisionView {
         return planned;
     }
 
-    /** The height of the new block. */
+    /** Returns the height that the new block will have. */
     long height() {
         LedgerPoint head = ledger == null ? null : ledger.head();
         return head == null ? 0 : head.blocks();
     }
 
-    /** The sequence that the next accepted entry gets. */
+    /** Returns the sequence that the next accepted entry will get. */
     long nextSequence() {
         return firstSequence + planned.size();
     }
 
-    /** @throws RefusedException if the sequences of more entries would be too large */
+    /**
+     * Checks that enough sequence numbers remain for the given number of new entries.
+     *
+     * @throws RefusedException if the ledger would exceed 2^53 entries
+     */
     void checkRoom(int entries) {
         long next = nextSequence();
         if (next > EntryLeaf.NUMBER_MAX + 1 - entries) {
@@ -137,17 +154,20 @@ public final class DecisionView {
         }
     }
 
-    /** The author of a planned entry. */
+    /** Returns the author, in UTF-8, of the planned entry with the given index. */
     public byte[] author(int number) {
         return authors[number];
     }
 
-    /** Whether the next planned entry belongs to the same batch. */
+    /** Returns whether the planned entry with the given index is followed by another entry of the same batch. */
     public boolean isJoined(int number) {
         return number + 1 < planned.size() && batchStarts[number + 1] == batchStarts[number];
     }
 
-    /** Adds the entries of an accepted batch. Returns the index of the first one in the block. */
+    /**
+     * Appends the entries of an accepted batch to the planned entries. Returns the index of the first one in the new
+     * block.
+     */
     int accept(byte[] author, List<Planned> entries) {
         int start = planned.size();
         int end = start + entries.size();
@@ -161,7 +181,10 @@ public final class DecisionView {
         return start;
     }
 
-    /** The newest entry of a key, or null if the key has none. */
+    /**
+     * Returns the newest entry of a key, planned or stored, even if it is a delete or has expired. Returns null if the
+     * key has no entry.
+     */
     @Nullable
     CurrentEntry current(TableName table, byte[] key) throws IOException {
         CurrentEntry inBlock = currentPlanned(table, key);
@@ -172,14 +195,17 @@ public final class DecisionView {
         return hit == null ? null : new CurrentEntry(hit.sequence(), null, index.decode(table, key, hit));
     }
 
-    /** The newest planned entry of a key, or null. */
+    /** Returns the newest entry of a key in the new block, or null if there is none. The LSM index is not searched. */
     @Nullable
     CurrentEntry currentPlanned(TableName table, byte[] key) {
         Integer number = planned.isEmpty() ? null : newestPlanned().get(new TableKey(table, key));
         return number == null ? null : new CurrentEntry(firstSequence + number, planned.get(number), null);
     }
 
-    /** The numbers of the puts to a table whose keys are certainly not in the index. */
+    /**
+     * Returns the positions in {@code operations} of those puts to a table whose keys are certainly not in the LSM
+     * index.
+     */
     BitSet notIndexed(TableName table, List<Operation> operations) {
         BitSet absent = new BitSet(operations.size());
         for (int from = 0; from < operations.size(); from += AbsentKeyFilter.KEYS_MAX) {
@@ -193,7 +219,7 @@ public final class DecisionView {
         return absent;
     }
 
-    /** The numbers of the puts to a table among the operations {@code [from, to)}. */
+    /** Returns the positions of the puts to a table among the operations {@code [from, to)}. */
     private static int[] putsTo(TableName table, List<Operation> operations, int from, int to) {
         int[] numbers = new int[to - from];
         int count = 0;
@@ -211,12 +237,18 @@ public final class DecisionView {
         }
     }
 
-    /** The keys of a range in the index, without the planned ones. The caller closes the walk. */
+    /**
+     * Opens an iterator over the stored keys in a condition's range. It does not see planned entries. The caller must
+     * close it.
+     */
     RangeWalk walk(Condition.RangeUnchanged condition, long timeMicros) throws IOException {
         return new RangeWalk(index, condition, timeMicros);
     }
 
-    /** Built on demand, because a proposal with a single batch needs no map. */
+    /**
+     * Returns the map from each key to the index of its newest planned entry, after updating it. It is built lazily,
+     * because a proposal with a single batch never needs it.
+     */
     private Map<TableKey, Integer> newestPlanned() {
         Map<TableKey, Integer> map = newest;
         if (map == null) {
@@ -230,7 +262,7 @@ public final class DecisionView {
         return map;
     }
 
-    /** The value of any entry of a system table, or null if the table is empty. */
+    /** Returns the value of an arbitrary entry of a system table, or null if the table has no entries. */
     byte @Nullable [] anyValue(TableName table) throws IOException {
         for (Planned entry : planned) {
             if (entry.table().equals(table)) {
@@ -242,7 +274,7 @@ public final class DecisionView {
         }
     }
 
-    /** Whether a table has entries. */
+    /** Returns whether a table has any stored or planned entry. */
     boolean hasEntries(TableName table) throws IOException {
         for (Planned entry : planned) {
             if (entry.table().equals(table)) {
@@ -252,7 +284,10 @@ public final class DecisionView {
         return index.hasEntries(table);
     }
 
-    /** Sequence of the entry that erased the value of another entry, or -1. */
+    /**
+     * Returns the sequence of the entry in {@code _erasures} that erased the given entry's value, or -1 if it is not
+     * erased.
+     */
     long erasedBy(CurrentEntry current) throws IOException {
         return current.isSalted() ? erasedBy(current.sequence()) : -1;
     }
@@ -262,7 +297,7 @@ public final class DecisionView {
         return erasure == null ? -1 : erasure.sequence();
     }
 
-    /** Whether an entry, which must not be erased, has the given value. */
+    /** Returns whether an entry has the given value. The entry must not be erased. */
     boolean valueEquals(CurrentEntry current, byte[] value) throws IOException {
         if (current.planned() != null) {
             return Arrays.equals(current.planned().value(), value);
@@ -271,20 +306,23 @@ public final class DecisionView {
         if (indexed == null || indexed.valueLength() != value.length) {
             return false;
         }
-        ValueLocation place = indexed.place();
-        if (place == null) {
+        ValueLocation location = indexed.place();
+        if (location == null) {
             return indexed.inlineValueEquals(value);
         }
-        StoredValue stored = requireLedger().value(place);
+        StoredValue stored = requireLedger().value(location);
         return !stored.isErased() && Arrays.equals(stored.value(), value);
     }
 
-    /** The keys of a table that begin with a prefix, including deleted ones. */
+    /**
+     * Returns a table's stored and planned keys that begin with a prefix, including deleted keys. The caller may modify
+     * the set.
+     */
     Set<TableKey> keys(TableName table, byte[] prefix) throws IOException {
         Set<TableKey> keys = new LinkedHashSet<>();
         try (EntryCursor cursor = index.cursor(table)) {
-            boolean there = prefix.length == 0 ? cursor.first() : cursor.seek(prefix, Long.MAX_VALUE);
-            for (; there; there = cursor.next()) {
+            boolean positioned = prefix.length == 0 ? cursor.first() : cursor.seek(prefix, Long.MAX_VALUE);
+            for (; positioned; positioned = cursor.next()) {
                 int offset = cursor.keyOffset();
                 byte[] key = Arrays.copyOfRange(cursor.keyArray(), offset, offset + cursor.keyLength());
                 if (!startsWith(key, prefix)) {
@@ -305,7 +343,7 @@ public final class DecisionView {
         return key.length >= prefix.length && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length);
     }
 
-    /** The value of an entry without a salt. Such a value cannot be erased. */
+    /** Returns the value of an unsalted entry, which is always readable because only salted values can be erased. */
     byte[] value(CurrentEntry current) throws IOException {
         Planned entry = current.planned();
         IndexValue indexed = current.indexed();
@@ -318,27 +356,30 @@ public final class DecisionView {
         return value(indexed);
     }
 
-    /** The value of an entry with its salt. */
+    /** Returns an entry's value together with its salt, reading the ledger if necessary. */
     StoredValue stored(CurrentEntry current) throws IOException {
         Planned entry = current.planned();
         if (entry != null) {
             return new StoredValue(entry.value(), entry.salt());
         }
-        ValueLocation place =
+        ValueLocation location =
                 current.indexed() == null ? null : current.indexed().place();
-        return place == null
+        return location == null
                 ? new StoredValue(value(current), Batch.NO_SALT)
-                : requireLedger().value(place);
+                : requireLedger().value(location);
     }
 
     private byte[] value(IndexValue indexed) throws IOException {
-        ValueLocation place = indexed.place();
-        return place == null
+        ValueLocation location = indexed.place();
+        return location == null
                 ? indexed.inlineValue()
-                : requireLedger().value(place).value();
+                : requireLedger().value(location).value();
     }
 
-    /** The entry with a sequence, without its value; null if there is none. */
+    /**
+     * Returns the stored or planned entry with the given sequence, or null if there is none. The value of a stored
+     * entry is not read.
+     */
     @Nullable
     Entry entryAt(long sequence) throws IOException {
         if (sequence < 0 || sequence >= firstSequence + planned.size()) {
@@ -349,7 +390,7 @@ public final class DecisionView {
                 : stored(lastBlock.of(sequence), sequence, false);
     }
 
-    /** The time of the block of an entry that is not planned. */
+    /** Returns the timestamp, in microseconds since the epoch, of the existing block that contains a sequence. */
     long timeOf(long sequence) throws IOException {
         return lastBlock.of(sequence).header().timestamp();
     }
@@ -373,10 +414,13 @@ public final class DecisionView {
                 value.isErased() ? null : value.value());
     }
 
-    /** The entries of a batch, and the sequence of the first one. */
+    /** The entries of a stored or planned batch, and the sequence of the first one. */
     record StoredBatch(long firstSequence, List<Entry> entries) {}
 
-    /** The batch that contains the entry with a sequence. The flags of the entries tell where a batch ends. */
+    /**
+     * Returns the whole batch that contains the entry with the given sequence. In a stored block, the entries'
+     * {@code joined} flags mark the batch boundaries.
+     */
     StoredBatch batchOf(long sequence) throws IOException {
         List<Entry> entries = new ArrayList<>();
         if (sequence >= firstSequence) {

@@ -6,14 +6,20 @@ import io.blockdb.db.index.LsmIndex;
 import java.io.IOException;
 import java.util.List;
 
-/** Tells a proposer whether the deleted and expired keys in the ranges of a batch matter. */
+/**
+ * Lets a proposer find out whether a batch's range conditions cover so many deleted or expired keys that counting them
+ * during validation would be slow, or would exceed the key limit.
+ */
 public final class DeletedKeys {
-    /** To count this many takes a fraction of a millisecond. */
-    private static final int FEW = 1_000;
+    /** The most deleted or expired keys that are still cheap to count. This many take a fraction of a millisecond. */
+    private static final int CHEAP_TO_COUNT_MAX = 1_000;
 
     private DeletedKeys() {}
 
-    /** As {@code Engine.hasManyDeletedKeys}. Reads at most one key more than {@link Batch#CONDITIONS_MAX}. */
+    /**
+     * Returns whether the range conditions cover more than 1,000 deleted or expired keys, or more than
+     * {@link Batch#CONDITIONS_MAX} keys in all. The scan stops as soon as either limit is exceeded.
+     */
     public static boolean areMany(LsmIndex index, List<Condition> conditions) throws IOException {
         int keys = 0;
         int deleted = 0;
@@ -22,7 +28,7 @@ public final class DeletedKeys {
                 try (RangeWalk walk = new RangeWalk(index, range, range.timeMicros())) {
                     while (walk.next()) {
                         deleted += walk.value().hides(range.timeMicros()) ? 1 : 0;
-                        if (++keys > Batch.CONDITIONS_MAX || deleted > FEW) {
+                        if (++keys > Batch.CONDITIONS_MAX || deleted > CHEAP_TO_COUNT_MAX) {
                             return true;
                         }
                     }

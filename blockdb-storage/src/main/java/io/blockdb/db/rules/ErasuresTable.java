@@ -11,8 +11,8 @@ import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code _erasures}: the erased values, keyed by the sequence of their entries. Only salted values can be erased, and
- * only if no {@link ErasureProtection} forbids it.
+ * The system table {@code _erasures}, which has an entry for each erased value, keyed by the sequence of the value's
+ * entry. Only salted values can be erased, and only if no {@link ErasureProtection} forbids it.
  */
 public final class ErasuresTable extends SystemTable {
     @Override
@@ -26,9 +26,9 @@ public final class ErasuresTable extends SystemTable {
     }
 
     @Override
-    byte @Nullable [] valueOf(SystemOperation question) throws IOException {
-        Operation.Erase erase = (Operation.Erase) question.operation();
-        DecisionView.Entry erased = question.rules().view().entryAt(erase.sequence());
+    byte @Nullable [] valueOf(SystemOperation op) throws IOException {
+        Operation.Erase erase = (Operation.Erase) op.operation();
+        DecisionView.Entry erased = op.rules().view().entryAt(erase.sequence());
         return erased == null ? null : value(erased.table(), erased.key(), erase.reason());
     }
 
@@ -41,33 +41,36 @@ public final class ErasuresTable extends SystemTable {
     }
 
     @Override
-    Finding decide(SystemOperation question) throws IOException {
-        Operation.Erase erase = (Operation.Erase) question.operation();
-        DecisionView.Entry entry = question.rules().view().entryAt(erase.sequence());
+    Finding decide(SystemOperation op) throws IOException {
+        Operation.Erase erase = (Operation.Erase) op.operation();
+        DecisionView.Entry entry = op.rules().view().entryAt(erase.sequence());
         if (entry == null || entry.kind() != EntryLeaf.KIND_PUT || entry.saltLength() == 0) {
-            throw question.refuse(Reason.NOT_ERASABLE, notErasable(entry, erase.sequence()));
+            throw op.refuse(Reason.NOT_ERASABLE, notErasable(entry, erase.sequence()));
         }
         if (entry.erased()) {
-            return question.exists();
+            return op.exists();
         }
-        if (question.rules().batchLevel() >= RetentionTable.LEVEL
-                && !entry.table().isSystem()) {
-            requireUnprotected(question, entry, erase.sequence());
+        if (op.rules().batchLevel() >= RetentionTable.LEVEL && !entry.table().isSystem()) {
+            requireUnprotected(op, entry, erase.sequence());
         }
-        return question.adds(value(entry.table(), entry.key(), erase.reason()));
+        return op.adds(value(entry.table(), entry.key(), erase.reason()));
     }
 
-    /** The time of the proposal counts, so an earlier block that was dated ahead frees nothing. */
-    private static void requireUnprotected(SystemOperation question, DecisionView.Entry entry, long sequence)
+    /**
+     * Rejects the erasure if a legal hold or the table's retention period protects the value. The period is checked
+     * against the proposal's time, not the block's, so an earlier block with a timestamp in the future cannot end it
+     * early.
+     */
+    private static void requireUnprotected(SystemOperation op, DecisionView.Entry entry, long sequence)
             throws IOException {
-        SystemRules rules = question.rules();
-        String obstacle = new ErasureProtection(
+        SystemRules rules = op.rules();
+        String blockingReason = new ErasureProtection(
                         entry.table(),
-                        RetentionTable.of(question, entry.table()),
+                        RetentionTable.of(op, entry.table()),
                         rules.holds().values())
                 .blockingReason(entry.key(), rules.timeOf(sequence), rules.now());
-        if (obstacle != null) {
-            throw ErasureProtection.refusal(question.number(), sequence, obstacle);
+        if (blockingReason != null) {
+            throw ErasureProtection.refusal(op.number(), sequence, blockingReason);
         }
     }
 

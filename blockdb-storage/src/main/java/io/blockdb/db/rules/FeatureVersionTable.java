@@ -13,18 +13,22 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** {@code _format}: one key with the level of the rules that decide proposals. The level is only raised. */
+/**
+ * The system table {@code _format}, whose only key stores the ledger's feature version ({@code level} in JSON and in
+ * the code). The version selects the rules for validating writes, and never decreases. A release cannot open a ledger
+ * whose version it does not support.
+ */
 public final class FeatureVersionTable extends SystemTable {
-    /** The highest level that this version implements. */
+    /** The highest feature version that this release supports. */
     public static final int LEVEL = 11;
 
     /**
-     * The level of new ledgers. It is raised when a later one is first needed, so that older releases can read more
-     * ledgers.
+     * The feature version of a new ledger. A ledger's version is raised only when a feature first needs it, so that
+     * older releases can open as many ledgers as possible.
      */
     public static final int FIRST = 1;
 
-    /** Name and version of this program. */
+    /** The name and version of this program, which is stored with each feature version that it writes. */
     public static final String WRITER = "blockdb 0.6.0";
 
     public static final byte[] KEY = "level".getBytes(StandardCharsets.US_ASCII);
@@ -34,7 +38,10 @@ public final class FeatureVersionTable extends SystemTable {
         return SystemTables.FORMAT;
     }
 
-    /** The level that must be reached before some definitions of tables, indexes, rules or holds are decided. */
+    /**
+     * Returns the lowest feature version that supports all the given operations, which define indexes, retention,
+     * constraints and the like.
+     */
     public static int neededBy(List<Operation> definitions) {
         int level = FIRST;
         for (Operation definition : definitions) {
@@ -57,7 +64,7 @@ public final class FeatureVersionTable extends SystemTable {
         return level;
     }
 
-    /** Parses the level in a value. */
+    /** Parses a value of {@code _format}, and returns its feature version. */
     public static int parse(byte[] value) throws CorruptionException {
         try {
             return Integer.parseInt(String.valueOf(SystemTables.parse(value).get("level")));
@@ -66,7 +73,11 @@ public final class FeatureVersionTable extends SystemTable {
         }
     }
 
-    /** @throws UnsupportedFormatException if this version does not know the level */
+    /**
+     * Returns the given feature version after checking that this release supports it.
+     *
+     * @throws UnsupportedFormatException if the version is higher than {@link #LEVEL}
+     */
     public static int requireKnown(int level) throws UnsupportedFormatException {
         if (level > LEVEL) {
             throw UnsupportedFormatException.version("_format: level of the rules", level, 1, LEVEL);
@@ -80,8 +91,8 @@ public final class FeatureVersionTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(SystemOperation question) {
-        Operation.RaiseLevel raise = (Operation.RaiseLevel) question.operation();
+    byte[] valueOf(SystemOperation op) {
+        Operation.RaiseLevel raise = (Operation.RaiseLevel) op.operation();
         return value(raise.level(), raise.writer());
     }
 
@@ -93,20 +104,20 @@ public final class FeatureVersionTable extends SystemTable {
     }
 
     @Override
-    Finding decide(SystemOperation question) throws IOException {
-        int wanted = ((Operation.RaiseLevel) question.operation()).level();
-        int level = question.rules().batchLevel();
-        if (wanted == level) {
-            return question.exists();
+    Finding decide(SystemOperation op) throws IOException {
+        int requested = ((Operation.RaiseLevel) op.operation()).level();
+        int level = op.rules().batchLevel();
+        if (requested == level) {
+            return op.exists();
         }
-        if (wanted < level || wanted > LEVEL) {
-            throw question.refuse(
+        if (requested < level || requested > LEVEL) {
+            throw op.refuse(
                     Reason.LEVEL_CONFLICT,
-                    "the level of the rules is " + level + " and cannot become " + wanted
+                    "the level of the rules is " + level + " and cannot become " + requested
                             + ": it can only be raised, and this version knows levels up to " + LEVEL);
         }
-        question.rules().raise(wanted);
-        return question.adds(valueOf(question));
+        op.rules().raise(requested);
+        return op.adds(valueOf(op));
     }
 
     @Override

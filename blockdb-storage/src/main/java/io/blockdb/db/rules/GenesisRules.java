@@ -5,19 +5,23 @@ import io.blockdb.db.Operation;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The rules for block 0. */
+/**
+ * The rules for the genesis block (block 0), which creates, or "founds", a ledger. It must begin with the feature
+ * version and the first signing key, and may write only system tables.
+ */
 public final class GenesisRules {
     private GenesisRules() {}
 
     /**
-     * Why a batch comes before the ledger is founded, or founds it a second time; null if neither.
+     * Returns why a batch must be rejected, or null if the genesis rules allow it. They reject a batch that precedes
+     * the genesis block, creates the ledger a second time, or is not valid in a genesis block.
      *
-     * @param born whether the ledger has a block
-     * @param founds whether the proposal founds the ledger
-     * @param first whether the batch is the first in the block
+     * @param hasGenesis whether the ledger already has a block
+     * @param founds whether the proposal creates the ledger
+     * @param first whether the batch would be the first in its block
      */
-    public static @Nullable String problem(Batch batch, boolean born, boolean founds, boolean first) {
-        if (born) {
+    public static @Nullable String problem(Batch batch, boolean hasGenesis, boolean founds, boolean first) {
+        if (hasGenesis) {
             return founds ? "the ledger was already founded" : null;
         }
         return founds ? problem(batch, first) : "the ledger was not founded yet; it has no block 0";

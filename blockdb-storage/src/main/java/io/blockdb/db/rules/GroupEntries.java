@@ -14,29 +14,28 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of {@code _principals} that make a principal a group. Each is written once, in the batch that adds the
- * principal. A group has no credentials, and two active principals are never the same group.
- *
+ * The entries of {@code _principals} that make a principal represent a single sign-on group. Each is written once, in
+ * the batch that adds the principal. A group has no credentials, and no two active principals represent the same group.
  * <pre>
  *   group/ID  {"issuer":"https://login.example.org","claim":"groups","value":"finance"}
  * </pre>
  *
- * <p>History: level 9.
+ * <p>Groups need feature version 9.
  */
 public final class GroupEntries {
-    /** The level of the rules that groups and first logins need. */
+    /** The lowest feature version that supports groups, and adding a principal at its first login. */
     public static final int LEVEL = 9;
 
     private static final String PREFIX = "group/";
 
     private GroupEntries() {}
 
-    /** The key of a principal's entry. With an empty id, the prefix of all. */
+    /** Returns the key of a principal's group entry. An empty id gives the prefix of all such keys. */
     public static byte[] key(String principal) {
         return (PREFIX + principal).getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** The id of the principal in a key, or null if the key is not a group's. */
+    /** Returns the principal id in the key of a group entry, or null if the key is of another kind. */
     public static @Nullable String idIn(byte[] key) {
         String text = new String(key, StandardCharsets.ISO_8859_1);
         String id = text.startsWith(PREFIX) ? text.substring(PREFIX.length()) : "";
@@ -63,43 +62,44 @@ public final class GroupEntries {
         }
     }
 
-    static Finding decide(SystemOperation question, Operation.SetGroup set) throws IOException {
-        question.requireLevel(LEVEL, "a group");
+    static Finding decide(SystemOperation op, Operation.SetGroup set) throws IOException {
+        op.requireLevel(LEVEL, "a group");
         byte[] value = value(set.group());
-        DecisionView.CurrentEntry current = question.current();
-        if (current != null && question.isValue(current, value)) {
-            return question.exists();
+        DecisionView.CurrentEntry current = op.current();
+        if (current != null && op.isValue(current, value)) {
+            return op.exists();
         }
-        PrincipalsTable.requireActive(question, set.principal());
-        long own = question.added().stream()
+        PrincipalsTable.requireActive(op, set.principal());
+        long entriesOfPrincipal = op.added().stream()
                 .filter(entry -> entry.table().isSystem()
                         && new String(entry.key(), StandardCharsets.ISO_8859_1).startsWith(set.principal()))
                 .count();
-        if (own != 1
-                || question.value(SystemTables.PRINCIPALS, question.key().key()) != null
-                || question.rules()
-                                .view()
-                                .current(SystemTables.PRINCIPALS, PrincipalsTable.principalKey(set.principal()))
+        if (entriesOfPrincipal != 1
+                || op.value(SystemTables.PRINCIPALS, op.key().key()) != null
+                || op.rules().view().current(SystemTables.PRINCIPALS, PrincipalsTable.principalKey(set.principal()))
                         != null) {
-            throw question.refuse(
+            throw op.refuse(
                     Reason.INVALID, "only a principal that this batch adds, without credentials, can become a group");
         }
-        for (DecisionView.TableKey key : PrincipalsTable.keys(question, key(""))) {
-            Principal other = Arrays.equals(value, question.value(key.table(), key.key()))
-                    ? PrincipalsTable.find(question, String.valueOf(idIn(key.key())))
+        for (DecisionView.TableKey key : PrincipalsTable.keys(op, key(""))) {
+            Principal other = Arrays.equals(value, op.value(key.table(), key.key()))
+                    ? PrincipalsTable.find(op, String.valueOf(idIn(key.key())))
                     : null;
             if (other != null && other.active()) {
-                throw question.refuse(
-                        Reason.PRINCIPAL_CONFLICT, "principal '" + other.name() + "' is this group already");
+                throw op.refuse(Reason.PRINCIPAL_CONFLICT, "principal '" + other.name() + "' is this group already");
             }
         }
-        return question.adds(value);
+        return op.adds(value);
     }
 
-    /** @throws io.blockdb.db.RefusedException if a principal is a group */
-    static void requireNoGroup(SystemOperation question, String principal) throws IOException {
-        if (question.value(SystemTables.PRINCIPALS, key(principal)) != null) {
-            throw question.refuse(
+    /**
+     * Checks that a principal is not a group, before it is given a credential or a token.
+     *
+     * @throws io.blockdb.db.RefusedException if the principal is a group
+     */
+    static void requireNoGroup(SystemOperation op, String principal) throws IOException {
+        if (op.value(SystemTables.PRINCIPALS, key(principal)) != null) {
+            throw op.refuse(
                     Reason.INVALID, "a group has no password, token or subject: its members log in by single sign-on");
         }
     }

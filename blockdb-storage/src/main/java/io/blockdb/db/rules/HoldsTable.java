@@ -17,23 +17,27 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** {@code _holds}: the legal holds, keyed by name. A hold does not change until it is released. */
+/**
+ * The system table {@code _holds}, which stores the legal holds, keyed by name. An active hold cannot be changed, only
+ * released.
+ */
 public final class HoldsTable extends SystemTable {
-    /** Each erasure is compared with all holds that stand. */
+    /** The maximum number of active legal holds. It is limited because each erasure is checked against all of them. */
     public static final int STANDING_MAX = 1000;
 
     private static final String ACTIVE = "active";
     private static final String RELEASED = "released";
 
     /**
-     * A parsed entry.
+     * A parsed entry of {@code _holds}, which places or releases a legal hold on the keys of a table that have a
+     * prefix.
      *
-     * @param active whether it places the hold, and does not release it
+     * @param active true if the entry places the hold, false if it releases it
      */
     public record Entry(String name, TableName table, byte[] prefix, String reason, boolean active) {
-        /** Whether the hold is on a key. */
-        public boolean covers(TableName of, byte[] key) {
-            return table.equals(of)
+        /** Returns whether a key of the given table lies within this hold's table and prefix. */
+        public boolean covers(TableName keyTable, byte[] key) {
+            return table.equals(keyTable)
                     && key.length >= prefix.length
                     && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length);
         }
@@ -42,7 +46,7 @@ public final class HoldsTable extends SystemTable {
             return table.equals(other.table) && Arrays.equals(prefix, other.prefix);
         }
 
-        /** Encodes the entry's value. */
+        /** Encodes this hold as a value of {@code _holds}. */
         public byte[] value() {
             return SystemTables.json(out -> {
                 out.writeStringField("table", table.toString());
@@ -58,7 +62,7 @@ public final class HoldsTable extends SystemTable {
         return SystemTables.HOLDS;
     }
 
-    /** Parses an entry. */
+    /** Parses an entry of {@code _holds}. */
     public static Entry parse(byte[] key, byte[] value) throws CorruptionException {
         Map<String, String> fields = SystemTables.parse(value);
         String state = fields.get("state");
@@ -79,7 +83,7 @@ public final class HoldsTable extends SystemTable {
         }
     }
 
-    /** The holds that stand before a batch, sorted by name. */
+    /** Reads the legal holds that are active before the current batch, into a map sorted by name. */
     static Map<String, Entry> read(DecisionView view) throws IOException {
         Map<String, Entry> holds = new TreeMap<>();
         for (DecisionView.TableKey key : view.keys(SystemTables.HOLDS, new byte[0])) {
@@ -102,12 +106,12 @@ public final class HoldsTable extends SystemTable {
     }
 
     @Override
-    byte @Nullable [] valueOf(SystemOperation question) throws IOException {
-        if (question.operation() instanceof Operation.PlaceHold place) {
+    byte @Nullable [] valueOf(SystemOperation op) throws IOException {
+        if (op.operation() instanceof Operation.PlaceHold place) {
             return entry(place).value();
         }
-        Operation.ReleaseHold release = (Operation.ReleaseHold) question.operation();
-        Entry hold = question.rules().holds().get(release.name());
+        Operation.ReleaseHold release = (Operation.ReleaseHold) op.operation();
+        Entry hold = op.rules().holds().get(release.name());
         return hold == null
                 ? null
                 : new Entry(hold.name(), hold.table(), hold.prefix(), release.reason(), false).value();
@@ -118,41 +122,41 @@ public final class HoldsTable extends SystemTable {
     }
 
     @Override
-    Finding decide(SystemOperation question) throws IOException {
-        if (question.operation() instanceof Operation.PlaceHold place) {
-            return place(question, entry(place));
+    Finding decide(SystemOperation op) throws IOException {
+        if (op.operation() instanceof Operation.PlaceHold place) {
+            return place(op, entry(place));
         }
-        String name = ((Operation.ReleaseHold) question.operation()).name();
-        byte[] value = valueOf(question);
+        String name = ((Operation.ReleaseHold) op.operation()).name();
+        byte[] value = valueOf(op);
         if (value == null) {
-            throw question.refuse(Reason.NO_SUCH_HOLD, "there is no hold '" + name + "', or it was released");
+            throw op.refuse(Reason.NO_SUCH_HOLD, "there is no hold '" + name + "', or it was released");
         }
-        question.rules().holds().remove(name);
-        return question.adds(value);
+        op.rules().holds().remove(name);
+        return op.adds(value);
     }
 
-    private static Finding place(SystemOperation question, Entry hold) throws IOException {
-        RetentionTable.requireLevel(question);
-        question.requireTable(hold.table());
-        Map<String, Entry> holds = question.rules().holds();
+    private static Finding place(SystemOperation op, Entry hold) throws IOException {
+        RetentionTable.requireLevel(op);
+        op.requireTable(hold.table());
+        Map<String, Entry> holds = op.rules().holds();
         Entry other = holds.get(hold.name());
         if (other != null) {
             if (other.hasKeysOf(hold) && other.reason().equals(hold.reason())) {
-                return question.exists();
+                return op.exists();
             }
-            throw question.refuse(
+            throw op.refuse(
                     Reason.HOLD_CONFLICT,
                     "hold '" + hold.name()
                             + "' already exists with another table, prefix or reason; choose another name");
         }
         if (holds.size() >= STANDING_MAX) {
-            throw question.refuse(
+            throw op.refuse(
                     Reason.HOLD_CONFLICT,
                     STANDING_MAX
                             + " legal holds are active, which is the limit; release one, or cover more keys with each");
         }
         holds.put(hold.name(), hold);
-        return question.adds(hold.value());
+        return op.adds(hold.value());
     }
 
     @Override

@@ -14,25 +14,28 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** {@code _indexes}: the indexes that were declared, keyed by table and name. */
+/**
+ * The system table {@code _indexes}, which stores the definitions of secondary indexes, keyed by {@code table/name}.
+ */
 public final class IndexesTable extends SystemTable {
-    /** The first level of the rules that has this table. */
+    /** The lowest feature version that supports secondary indexes. */
     public static final int LEVEL = 3;
 
-    /** The first level of the rules that has unique indexes. */
+    /** The lowest feature version that supports unique indexes. */
     public static final int UNIQUE_LEVEL = 4;
 
     private static final String ACTIVE = "active";
     private static final String DELETED = "deleted";
 
     /**
-     * A parsed entry.
+     * A parsed entry of {@code _indexes}, which creates or deletes a secondary index.
      *
-     * @param active whether it declares the index, and does not delete it
+     * @param fields the indexed fields, in the syntax of {@link SortField#parse}
+     * @param active true if the entry creates the index, false if it deletes it
      */
     public record Entry(TableName table, String name, String fields, boolean unique, boolean active) {}
 
-    /** The level of the rules that an index needs. */
+    /** Returns the lowest feature version that supports a unique or a non-unique index. */
     public static int levelOf(boolean unique) {
         return unique ? UNIQUE_LEVEL : LEVEL;
     }
@@ -42,7 +45,7 @@ public final class IndexesTable extends SystemTable {
         return SystemTables.INDEXES;
     }
 
-    /** Parses an entry. */
+    /** Parses an entry of {@code _indexes}. */
     public static Entry parse(byte[] key, byte[] value) throws CorruptionException {
         String path = new String(key, StandardCharsets.UTF_8);
         int slash = path.lastIndexOf('/');
@@ -80,11 +83,11 @@ public final class IndexesTable extends SystemTable {
     }
 
     @Override
-    byte @Nullable [] valueOf(SystemOperation question) throws IOException {
-        if (question.operation() instanceof Operation.CreateIndex create) {
+    byte @Nullable [] valueOf(SystemOperation op) throws IOException {
+        if (op.operation() instanceof Operation.CreateIndex create) {
             return value(create.fields(), create.unique(), ACTIVE);
         }
-        Entry current = current(question);
+        Entry current = current(op);
         return current == null ? null : value(current.fields(), current.unique(), DELETED);
     }
 
@@ -98,75 +101,73 @@ public final class IndexesTable extends SystemTable {
         });
     }
 
-    private static @Nullable Entry current(SystemOperation question) throws IOException {
-        byte[] key = question.key().key();
-        byte[] value = question.value(SystemTables.INDEXES, key);
+    private static @Nullable Entry current(SystemOperation op) throws IOException {
+        byte[] key = op.key().key();
+        byte[] value = op.value(SystemTables.INDEXES, key);
         return value == null ? null : parse(key, value);
     }
 
     @Override
-    Finding decide(SystemOperation question) throws IOException {
-        Entry current = current(question);
-        if (question.operation() instanceof Operation.DeleteIndex delete) {
+    Finding decide(SystemOperation op) throws IOException {
+        Entry current = current(op);
+        if (op.operation() instanceof Operation.DeleteIndex delete) {
             if (current == null || !current.active()) {
-                throw question.refuse(
+                throw op.refuse(
                         Reason.NO_SUCH_INDEX, "table '" + delete.table() + "' has no index '" + delete.name() + "'");
             }
-            return adds(question);
+            return adds(op);
         }
-        Operation.CreateIndex create = (Operation.CreateIndex) question.operation();
-        if (question.rules().batchLevel() < levelOf(create.unique())) {
-            throw question.refuse(
+        Operation.CreateIndex create = (Operation.CreateIndex) op.operation();
+        if (op.rules().batchLevel() < levelOf(create.unique())) {
+            throw op.refuse(
                     Reason.LEVEL_CONFLICT,
                     "the index needs level " + levelOf(create.unique()) + " of the rules, which is "
-                            + question.rules().batchLevel());
+                            + op.rules().batchLevel());
         }
         if (current != null && current.active()) {
             if (!current.fields().equals(create.fields()) || current.unique() != create.unique()) {
-                throw question.refuse(
+                throw op.refuse(
                         Reason.INDEX_CONFLICT,
                         "index '" + create.name() + "' of table '" + create.table() + "' exists, is "
                                 + (current.unique() ? "" : "not ") + "unique and has the fields " + current.fields()
                                 + "; delete it first, or choose another name");
             }
-            return question.exists();
+            return op.exists();
         }
-        checkTable(question, create);
-        return adds(question);
+        checkTable(op, create);
+        return adds(op);
     }
 
-    private static void checkTable(SystemOperation question, Operation.CreateIndex create) throws IOException {
-        TableInfo table = question.rules().table(create.table());
+    private static void checkTable(SystemOperation op, Operation.CreateIndex create) throws IOException {
+        TableInfo table = op.rules().table(create.table());
         if (create.table().isSystem()
-                || !(table.declared()
-                        || create.table().equals(TableName.DEFAULT)
-                        || question.hasEntries(create.table()))) {
-            throw question.refuse(
+                || !(table.declared() || create.table().equals(TableName.DEFAULT) || op.hasEntries(create.table()))) {
+            throw op.refuse(
                     Reason.NO_SUCH_TABLE,
                     create.table().isSystem()
                             ? "table '" + create.table() + "' is BlockDB's own"
                             : "there is no table '" + create.table() + "'; create it first");
         }
-        if (create.unique() && question.hasEntries(SystemTables.SHARDS)) {
-            throw question.refuse(
+        if (create.unique() && op.hasEntries(SystemTables.SHARDS)) {
+            throw op.refuse(
                     Reason.INVALID,
                     "a cluster with shards has no unique indexes, because no ledger sees all keys;"
                             + " write the value as a key of another table in the same batch");
         }
-        if (create.unique() && question.hasEntries(create.table())) {
-            throw question.refuse(
+        if (create.unique() && op.hasEntries(create.table())) {
+            throw op.refuse(
                     Reason.INDEX_CONFLICT,
                     "a unique index needs a table that was never written to, and '" + create.table()
                             + "' has entries; create a new table with the index, and import the entries there");
         }
     }
 
-    private Finding adds(SystemOperation question) throws IOException {
-        byte[] value = valueOf(question);
+    private Finding adds(SystemOperation op) throws IOException {
+        byte[] value = valueOf(op);
         if (value == null) {
             throw new IllegalStateException("an index that exists has no entry");
         }
-        return question.adds(value);
+        return op.adds(value);
     }
 
     @Override

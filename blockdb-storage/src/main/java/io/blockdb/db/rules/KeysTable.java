@@ -18,17 +18,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code _keys}: the keys that sign checkpoints, keyed by their ids. An id is used once. A second entry for a key can
- * only retire it. All keys have the ledger's name.
+ * The system table {@code _keys}, which stores the public keys that verify checkpoints, keyed by key id. An id is never
+ * reused: a second entry for it can only retire the key. All keys have the same origin, which is the name of the
+ * ledger.
  */
 public final class KeysTable extends SystemTable {
     private static final String ACTIVE = "active";
     private static final String RETIRED = "retired";
 
     /**
-     * A parsed entry.
+     * A parsed entry of {@code _keys}.
      *
-     * @param node name of the node that owns the key
+     * @param node the name of the node that owns the key
+     * @param active true if the entry adds the key, false if it retires it
      */
     public record Entry(VerifierKey key, String node, boolean active) {}
 
@@ -64,14 +66,14 @@ public final class KeysTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(SystemOperation question) {
-        return question.operation() instanceof Operation.AddKey add
+    byte[] valueOf(SystemOperation op) {
+        return op.operation() instanceof Operation.AddKey add
                 ? value(add.key(), add.node(), true)
-                : value(retired(question).key(), retired(question).node(), false);
+                : value(retired(op).key(), retired(op).node(), false);
     }
 
-    private static Operation.RetireKey retired(SystemOperation question) {
-        return (Operation.RetireKey) question.operation();
+    private static Operation.RetireKey retired(SystemOperation op) {
+        return (Operation.RetireKey) op.operation();
     }
 
     public static byte[] value(VerifierKey key, String node, boolean active) {
@@ -83,60 +85,58 @@ public final class KeysTable extends SystemTable {
     }
 
     @Override
-    Finding decide(SystemOperation question) throws IOException {
-        return question.operation() instanceof Operation.AddKey add
-                ? add(question, add.key())
-                : retire(question, retired(question));
+    Finding decide(SystemOperation op) throws IOException {
+        return op.operation() instanceof Operation.AddKey add ? add(op, add.key()) : retire(op, retired(op));
     }
 
-    private Finding add(SystemOperation question, VerifierKey key) throws IOException {
-        LedgerId ledgerId = question.rules().ledgerId();
+    private Finding add(SystemOperation op, VerifierKey key) throws IOException {
+        LedgerId ledgerId = op.rules().ledgerId();
         if (ledgerId == null || !key.origin().ledgerId().equals(ledgerId)) {
-            throw question.refuse(Reason.KEY_CONFLICT, "key " + key + " belongs to another ledger than " + ledgerId);
+            throw op.refuse(Reason.KEY_CONFLICT, "key " + key + " belongs to another ledger than " + ledgerId);
         }
-        Origin origin = origin(question);
+        Origin origin = origin(op);
         if (origin != null && !key.origin().equals(origin)) {
-            throw question.refuse(
+            throw op.refuse(
                     Reason.KEY_CONFLICT,
                     "key " + key + " has another name than the keys of this ledger: expected " + origin + ", found "
                             + key.origin());
         }
-        DecisionView.CurrentEntry known = question.current();
-        byte[] value = valueOf(question);
-        if (known == null) {
-            question.rules().name(key.origin());
-            return question.adds(value);
+        DecisionView.CurrentEntry existing = op.current();
+        byte[] value = valueOf(op);
+        if (existing == null) {
+            op.rules().name(key.origin());
+            return op.adds(value);
         }
-        if (question.isValue(known, value)) {
-            return question.exists();
+        if (op.isValue(existing, value)) {
+            return op.exists();
         }
-        throw question.refuse(Reason.KEY_CONFLICT, "this ledger already has, or had, a key with id " + key.keyId());
+        throw op.refuse(Reason.KEY_CONFLICT, "this ledger already has, or had, a key with id " + key.keyId());
     }
 
-    /** The origin of this ledger's keys, or null if there is no key yet. */
-    private static @Nullable Origin origin(SystemOperation question) throws IOException {
-        Origin named = question.rules().origin();
+    /** Returns the origin (ledger name) that this ledger's keys share, or null if there is no key yet. */
+    private static @Nullable Origin origin(SystemOperation op) throws IOException {
+        Origin named = op.rules().origin();
         if (named != null) {
             return named;
         }
-        byte[] value = question.rules().view().anyValue(SystemTables.KEYS);
+        byte[] value = op.rules().view().anyValue(SystemTables.KEYS);
         return value == null ? null : parse(value).key().origin();
     }
 
-    private Finding retire(SystemOperation question, Operation.RetireKey retire) throws IOException {
+    private Finding retire(SystemOperation op, Operation.RetireKey retire) throws IOException {
         VerifierKey key = retire.key();
-        DecisionView.CurrentEntry known = question.current();
-        byte[] value = valueOf(question);
-        if (known == null) {
-            throw question.refuse(Reason.KEY_CONFLICT, "the ledger has no key " + key.keyId());
+        DecisionView.CurrentEntry existing = op.current();
+        byte[] value = valueOf(op);
+        if (existing == null) {
+            throw op.refuse(Reason.KEY_CONFLICT, "the ledger has no key " + key.keyId());
         }
-        if (question.isValue(known, value)) {
-            return question.exists();
+        if (op.isValue(existing, value)) {
+            return op.exists();
         }
-        if (!question.isValue(known, value(key, retire.node(), true))) {
-            throw question.refuse(Reason.KEY_CONFLICT, "key " + key.keyId() + " of the ledger is a different key");
+        if (!op.isValue(existing, value(key, retire.node(), true))) {
+            throw op.refuse(Reason.KEY_CONFLICT, "key " + key.keyId() + " of the ledger is a different key");
         }
-        return question.adds(value);
+        return op.adds(value);
     }
 
     @Override

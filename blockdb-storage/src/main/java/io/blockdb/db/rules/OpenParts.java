@@ -13,18 +13,21 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Finds the parts that are open after a block. They follow from the ledger alone: the newest head in {@code _parts}
- * names the oldest part that may be open, and {@code _tx} says which have ended. The answers for the newest blocks are
- * kept.
+ * Finds the <i>open parts</i> after a block: the parts of cross-shard transactions that are prepared in this ledger but
+ * not yet resolved. They are derived from the ledger alone. The newest head entry in {@code _parts} names the oldest
+ * part that may still be open, and {@code _tx} records which transactions have ended. Two recent results are cached.
  *
- * <p>Threading: any thread; only the committer calls {@link #remember}.
+ * <p>Threading: thread-safe, but only the thread that holds the commit lock may call {@link #remember}.
  */
 public final class OpenParts {
     private final LsmIndex index;
     private final Ledger ledger;
     private volatile CachedParts newest = new CachedParts(0, List.of());
 
-    /** Readers ask for this one between the append of a block and its publication. */
+    /**
+     * The second cached result, usually for the block before the newest. Readers need it while the newest block is
+     * appended but not yet visible.
+     */
     private volatile CachedParts previous = newest;
 
     private record CachedParts(long entries, List<OpenPart> parts) {}
@@ -34,27 +37,31 @@ public final class OpenParts {
         this.ledger = ledger;
     }
 
-    /** Keeps the parts that are open after a block that was appended. */
+    /**
+     * Caches the open parts after a block that was just appended.
+     *
+     * @param entries the number of ledger entries up to the end of that block
+     */
     public void remember(long entries, List<OpenPart> parts) {
         previous = newest;
         newest = new CachedParts(entries, parts);
     }
 
     /**
-     * The open parts, in the order of the ledger.
+     * Returns the parts that are open at a point in the ledger, in ledger order.
      *
-     * @param entries the number of entries up to the end of a batch
+     * @param entries the number of ledger entries up to that point, which must be the end of a batch
      */
     public List<OpenPart> at(long entries) throws IOException {
-        CachedParts known = newest;
-        if (known.entries != entries) {
-            known = previous;
+        CachedParts cached = newest;
+        if (cached.entries != entries) {
+            cached = previous;
         }
-        if (known.entries != entries) {
-            known = new CachedParts(entries, read(entries));
-            previous = known;
+        if (cached.entries != entries) {
+            cached = new CachedParts(entries, read(entries));
+            previous = cached;
         }
-        return known.parts;
+        return cached.parts;
     }
 
     private List<OpenPart> read(long entries) throws IOException {
@@ -75,7 +82,10 @@ public final class OpenParts {
         return List.copyOf(open);
     }
 
-    /** The part that the entry with a sequence has opened, also if it has ended. */
+    /**
+     * Returns the part whose head entry in {@code _parts} has the given sequence, even if its transaction has since
+     * ended.
+     */
     public OpenPart prepared(long sequence) throws IOException {
         byte[] key = PartsTable.key(sequence);
         IndexHit hit = index.get(SystemTables.PARTS, key, Long.MAX_VALUE);

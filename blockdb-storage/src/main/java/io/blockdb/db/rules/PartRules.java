@@ -25,16 +25,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules of two-phase commit for the batches of one proposal: opens parts, keeps other batches away from their keys,
- * and ends them. LEDGER.md has the rules in the section Shards.
+ * Validates the steps of two-phase commit in the batches of one proposal. A <i>part</i> is the share of a cross-shard
+ * transaction that is prepared in this ledger, and it is <i>open</i> until it is finished or aborted. This class
+ * prepares parts, rejects batches that conflict with their locks, and resolves them. LEDGER.md specifies the rules in
+ * the section Shards.
  *
- * <p>Threading: the committer only.
+ * <p>Threading: confined to the thread that holds the commit lock.
  */
 final class PartRules {
-    /** The most parts that are open at a time. Each batch is compared with all of them. */
+    /**
+     * The maximum number of prepared, unresolved parts. It is limited because each batch is checked against all of
+     * them.
+     */
     private static final int OPEN_MAX = 1024;
 
-    /** Once ended parts have added this much to a block, further ones wait for the next block. */
+    /**
+     * The number of bytes that resolved parts may add to one block. Once it is reached, further parts must be resolved
+     * in a later block.
+     */
     private static final long ENDED_BYTES_MAX = 1 << 20;
 
     private final DecisionView view;
@@ -42,19 +50,23 @@ final class PartRules {
     private final List<OpenPart> open;
     private long endedBytes;
 
-    /** @param open the parts that are open before the proposal, in the order of the ledger */
+    /**
+     * Creates the two-phase commit validator for one proposal.
+     *
+     * @param open the parts that are open before the proposal, in ledger order
+     */
     PartRules(DecisionView view, SystemRules systemRules, List<OpenPart> open) {
         this.view = view;
         this.systemRules = systemRules;
         this.open = new ArrayList<>(open);
     }
 
-    /** The parts that are open after the batches so far. */
+    /** Returns the parts that are prepared but unresolved after the batches validated so far. */
     List<OpenPart> open() {
         return List.copyOf(open);
     }
 
-    private @Nullable OpenPart of(String transaction) {
+    private @Nullable OpenPart openPartOf(String transaction) {
         for (OpenPart part : open) {
             if (part.transaction().equals(transaction)) {
                 return part;
@@ -64,8 +76,9 @@ final class PartRules {
     }
 
     /**
-     * Looks up the transaction of a step. Returns the decision if that settles the batch, and null if its conditions
-     * and operations must be decided.
+     * Begins to validate a batch that ends with a step of two-phase commit, by looking up the step's transaction.
+     * Returns the final decision if the step resolves a part or repeats an earlier step. Returns null if the batch's
+     * conditions and operations must still be validated.
      */
     @Nullable
     Decision begin(Batch batch, Operation.Step step) throws IOException {
@@ -73,14 +86,14 @@ final class PartRules {
         DecisionView.CurrentEntry ended =
                 view.current(SystemTables.TRANSACTIONS, TransactionsTable.key(step.transaction()));
         if (step instanceof Operation.EndPart end) {
-            return ended == null ? end(end) : new Decision.Existing(ended.sequence(), 1);
+            return ended == null ? resolve(end) : new Decision.Existing(ended.sequence(), 1);
         }
         if (ended != null) {
             throw refuse(
                     Reason.TRANSACTION_ENDED,
                     "transaction " + step.transaction() + " has already ended: see _tx, sequence " + ended.sequence());
         }
-        OpenPart part = of(step.transaction());
+        OpenPart part = openPartOf(step.transaction());
         if (part != null && step instanceof Operation.Decide) {
             throw refuse(
                     Reason.INVALID, "transaction " + step.transaction() + " has its home in ledger " + part.home());
@@ -94,10 +107,10 @@ final class PartRules {
         }
         List<Operation> others =
                 batch.operations().subList(0, batch.operations().size() - 1);
-        boolean fits = step instanceof Operation.EndPart
+        boolean wellFormed = step instanceof Operation.EndPart
                 ? others.isEmpty() && batch.conditions().isEmpty()
                 : others.stream().allMatch(PartRules::isForAllShards);
-        if (!fits || (batch.requestId() != null && !(step instanceof Operation.Decide))) {
+        if (!wellFormed || (batch.requestId() != null && !(step instanceof Operation.Decide))) {
             throw refuse(
                     Reason.INVALID,
                     "the batch has an operation, a condition or a request id that its step does not take");
@@ -119,7 +132,11 @@ final class PartRules {
                 || operation instanceof Operation.DeleteIndex;
     }
 
-    /** @throws LockedException if a batch touches what an open part holds */
+    /**
+     * Checks a batch against the locks of all prepared, unresolved parts.
+     *
+     * @throws LockedException if the batch conflicts with a part; it names the oldest such part
+     */
     void checkUnlocked(Batch batch) throws IOException {
         if (open.isEmpty()) {
             return;
@@ -141,8 +158,10 @@ final class PartRules {
     }
 
     /**
-     * An erasure counts as a write of its key, because a part that has read the value may be about to write a copy. It
-     * also reads the rule and the holds, so it waits for one that other shards may have already.
+     * Adds the reads and writes of a batch's erasures to its footprint. An erasure counts as a write of the erased
+     * entry's key, because a prepared transaction that has read the value may be about to write a copy. It also reads
+     * the retention rule and the legal holds, so it waits for a prepared change to them, which other shards may already
+     * have applied.
      */
     private void addErased(Batch batch, Footprint keys) throws IOException {
         for (Operation operation : batch.operations()) {
@@ -158,6 +177,10 @@ final class PartRules {
         }
     }
 
+    /**
+     * Returns whether a batch erases one of a part's prepared writes, or records an outcome for its transaction outside
+     * two-phase commit.
+     */
     private static boolean wouldDestroy(Batch batch, OpenPart part) {
         for (Operation operation : batch.operations()) {
             if (operation instanceof Operation.Erase erase
@@ -173,7 +196,10 @@ final class PartRules {
         return false;
     }
 
-    /** Creating or altering a table counts as reading all of it, because it changes how writes to it are decided. */
+    /**
+     * Returns the read and write sets of a batch. Creating or altering a table, or setting its constraint, counts as
+     * reading the whole table, because it changes how writes to the table are validated.
+     */
     private Footprint footprint(Batch batch) {
         Footprint keys = new Footprint().addReads(batch.conditions());
         if (systemRules.batchLevel() >= RulesTable.LEVEL
@@ -198,7 +224,10 @@ final class PartRules {
         return keys;
     }
 
-    /** Opens a part for the entries that the operations of a batch would add. */
+    /**
+     * Prepares a part of a cross-shard transaction. Instead of the given entries, it adds an intention for each to
+     * {@code _parts}, followed by the part's head entry.
+     */
     Decision prepare(Batch batch, Operation.Prepare prepare, List<Planned> entries) {
         if (open.size() >= OPEN_MAX) {
             throw new LockedException(
@@ -227,11 +256,14 @@ final class PartRules {
         }
         view.checkRoom(added.size());
         open.add(part);
-        systemRules.begin(); // A table changes only when the part ends.
+        systemRules.begin(); // Discard table changes: they take effect when the part is finished.
         return new Decision.Added(view.accept(batch.authorUtf8(), added), added.size());
     }
 
-    /** The entry that commits a transaction, after the entries that the operations of its batch add. */
+    /**
+     * Returns the commit record for {@code _tx}, which commits a cross-shard transaction in its home shard. It follows
+     * {@code entries}, the home's own writes.
+     */
     static Planned decision(Batch batch, Operation.Decide decide, List<Planned> entries) {
         return outcome(decide, new CommitRecord(entries.size(), digest(batch, entries), decide.parts()).encode());
     }
@@ -244,12 +276,15 @@ final class PartRules {
         return tree.root();
     }
 
-    /** A part that was never prepared can be aborted too. Then a prepare that comes late is refused. */
-    private Decision end(Operation.EndPart end) throws IOException {
+    /**
+     * Resolves a part: applies its prepared writes, or aborts it, and records the outcome in {@code _tx}. A part that
+     * was never prepared can be aborted too, so that a delayed prepare is rejected.
+     */
+    private Decision resolve(Operation.EndPart end) throws IOException {
         if (endedBytes >= ENDED_BYTES_MAX) {
             throw new LockedException(null, "the block has no room for another part");
         }
-        OpenPart part = of(end.transaction());
+        OpenPart part = openPartOf(end.transaction());
         List<Planned> added;
         if (end.decision() == Operation.EndPart.ABORTED) {
             added = part == null ? new ArrayList<>() : erasures(part);
@@ -274,7 +309,10 @@ final class PartRules {
         return new Decision.Added(view.accept(author, added), added.size());
     }
 
-    /** The entries of a part, exactly as they were prepared. */
+    /**
+     * Returns the entries that a committed part writes, exactly as they were prepared. Table definitions among them
+     * take effect now.
+     */
     private List<Planned> intended(OpenPart part) throws IOException {
         List<Planned> entries = new ArrayList<>(part.entries() + 1);
         for (long sequence = part.sequence() - part.entries(); sequence < part.sequence(); sequence++) {
@@ -287,7 +325,10 @@ final class PartRules {
         return entries;
     }
 
-    /** Erases the erasable values of an aborted part. Nobody could ask for that later, because no key has them. */
+    /**
+     * Returns the entries that erase the salted values of an aborted part. No user could request that later, because
+     * the values never appear under their keys.
+     */
     private List<Planned> erasures(OpenPart part) throws IOException {
         List<Planned> entries = new ArrayList<>();
         for (long sequence = part.sequence() - part.entries(); sequence < part.sequence(); sequence++) {

@@ -21,19 +21,26 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code _parts}: what transactions have prepared in this ledger. A part is one batch: an intention for each entry that
- * it will write, and then its head. The key of each is its own sequence. {@link PartRules} decides what is written
- * here.
+ * The system table {@code _parts}, which stores the prepared writes of cross-shard transactions. A transaction's
+ * <i>part</i> is one batch: an <i>intention</i> for each entry that it will write, and then a <i>head</i> entry that
+ * describes the transaction and its locks. Each entry is keyed by its own sequence. {@link PartRules} creates these
+ * entries.
  */
 final class PartsTable extends SystemTable {
-    /** The first byte of a head. An intention begins with the kind of its entry. */
+    /**
+     * The first byte of a head entry's value. The value of an intention begins with the kind of the prepared write
+     * instead.
+     */
     private static final int HEAD = 0;
 
     static byte[] key(long sequence) {
         return ByteBuffer.allocate(Long.BYTES).putLong(sequence).array();
     }
 
-    /** The intention to write an entry. It has the entry's salt, so both can be erased or neither. */
+    /**
+     * Encodes a prepared write as an intention, the entry of {@code _parts} with the given sequence. The intention has
+     * the write's salt, so either both are erasable or neither is.
+     */
     static Planned intention(Planned entry, long sequence) {
         byte[] value = new ByteWriter(entry.key().length + entry.value().length + 2 * TableName.MAX_LENGTH)
                 .u8(entry.kind())
@@ -45,7 +52,7 @@ final class PartsTable extends SystemTable {
         return new Planned(EntryLeaf.KIND_PUT, SystemTables.PARTS, key(sequence), value, entry.salt(), 0, null);
     }
 
-    /** The entry that an intention stands for. */
+    /** Decodes an intention, and returns the prepared write that it contains. */
     static Planned intended(StoredValue intention) throws CorruptionException {
         ByteReader in = reader(intention.value());
         return new Planned(
@@ -95,15 +102,18 @@ final class PartsTable extends SystemTable {
         return operation instanceof Operation.Step step ? TransactionsTable.key(step.transaction()) : null;
     }
 
-    /** A step never repeats an earlier request, because each attempt of a request is another transaction. */
+    /**
+     * Returns null, so that a step of two-phase commit never matches the entry of an earlier request. Each attempt of a
+     * request is a different transaction.
+     */
     @Override
-    byte @Nullable [] valueOf(SystemOperation question) {
+    byte @Nullable [] valueOf(SystemOperation op) {
         return null;
     }
 
     @Override
-    Finding decide(SystemOperation question) {
-        throw question.refuse(Reason.INVALID, "a step of two-phase commit must be the last operation of its batch");
+    Finding decide(SystemOperation op) {
+        throw op.refuse(Reason.INVALID, "a step of two-phase commit must be the last operation of its batch");
     }
 
     @Override

@@ -25,19 +25,18 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code _principals}: principals, their API tokens, and {@linkplain GroupEntries groups}. The fields are written in
- * this order:
- *
+ * The system table {@code _principals}, which stores principals, their API tokens, and
+ * {@linkplain GroupEntries groups}. Keys and values have this form, with the JSON fields in this order:
  * <pre>
  *   ID              {"name":"ada","state":"active","grants":[{"role":"writer","table":"invoices"},{"role":"auditor"}]}
  *   ID/token/TOKEN  {"label":"nightly import","state":"active","expires_at":0}
  * </pre>
  *
- * <p>The id of a principal or token is used once. The name of a removed principal can be used again. {@code state}
- * changes once, to {@code removed} (then there are no grants) or {@code revoked}, and only after the credential was
- * erased.
+ * <p>The id of a principal or token is never reused, but the name of a removed principal can be. {@code state} changes
+ * at most once, to {@code removed} for a principal or {@code revoked} for a token, and only after the matching
+ * credentials were erased. A removed principal has no grants.
  *
- * <p>History: level 1.
+ * <p>The table exists from feature version 1.
  */
 public final class PrincipalsTable extends SystemTable {
     private static final String ACTIVE = "active";
@@ -57,7 +56,7 @@ public final class PrincipalsTable extends SystemTable {
         return principal.getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** The key of a token, in this table and in {@code _credentials}. */
+    /** Returns the key of an API token, which is the same in {@code _principals} and {@code _credentials}. */
     public static byte[] tokenKey(String principal, String token) {
         return (principal + TOKEN + token).getBytes(StandardCharsets.US_ASCII);
     }
@@ -66,7 +65,7 @@ public final class PrincipalsTable extends SystemTable {
         return key.length == ID_LENGTH;
     }
 
-    /** The part of a key after the principal's id, or null if the key does not begin with an id. */
+    /** Returns what follows the principal id in a key, or null if the key does not begin with an id. */
     static @Nullable String afterId(byte[] key) {
         String text = new String(key, StandardCharsets.ISO_8859_1);
         return text.length() >= ID_LENGTH && Principal.isId(text.substring(0, ID_LENGTH))
@@ -74,12 +73,12 @@ public final class PrincipalsTable extends SystemTable {
                 : null;
     }
 
-    /** The id at the beginning of a key. The key must have one. */
+    /** Returns the principal id at the start of a key. The key must begin with one. */
     public static String idIn(byte[] key) {
         return new String(key, 0, ID_LENGTH, StandardCharsets.ISO_8859_1);
     }
 
-    /** The id of the token in a key, or null if the key is not a token's. */
+    /** Returns the token id in a key of the form {@code ID/token/TOKEN}, or null for any other key. */
     public static @Nullable String tokenOf(byte[] key) {
         String rest = afterId(key);
         String id = rest != null && rest.startsWith(TOKEN) ? rest.substring(TOKEN.length()) : "";
@@ -173,9 +172,10 @@ public final class PrincipalsTable extends SystemTable {
         }
     }
 
-    private static boolean isActive(@Nullable String state, String over) {
-        if (!ACTIVE.equals(state) && !over.equals(state)) {
-            throw new IllegalArgumentException("state: expected " + ACTIVE + " or " + over + ", found " + state);
+    private static boolean isActive(@Nullable String state, String inactiveState) {
+        if (!ACTIVE.equals(state) && !inactiveState.equals(state)) {
+            throw new IllegalArgumentException(
+                    "state: expected " + ACTIVE + " or " + inactiveState + ", found " + state);
         }
         return ACTIVE.equals(state);
     }
@@ -203,7 +203,11 @@ public final class PrincipalsTable extends SystemTable {
                 SystemTables.PRINCIPALS.toString(), 0, 0, "an entry does not parse: " + cause.getMessage(), cause);
     }
 
-    /** @throws CorruptionException if an entry cannot be parsed */
+    /**
+     * Checks that an entry of {@code _principals} can be parsed.
+     *
+     * @throws CorruptionException if it cannot
+     */
     static void requireParsable(byte[] key, byte[] value) throws CorruptionException {
         if (isPrincipal(key)) {
             principal(key, value);
@@ -214,7 +218,7 @@ public final class PrincipalsTable extends SystemTable {
         }
     }
 
-    // ---- Deciding
+    // ---- Validating operations
 
     @Override
     byte @Nullable [] keyOf(Operation operation) {
@@ -240,8 +244,8 @@ public final class PrincipalsTable extends SystemTable {
     }
 
     @Override
-    byte @Nullable [] valueOf(SystemOperation question) throws IOException {
-        Operation operation = question.operation();
+    byte @Nullable [] valueOf(SystemOperation op) throws IOException {
+        Operation operation = op.operation();
         if (operation instanceof Operation.AddIfUnchanged guarded) {
             return value(guarded.add().principal());
         }
@@ -254,107 +258,122 @@ public final class PrincipalsTable extends SystemTable {
         if (operation instanceof Operation.SetGroup set) {
             return GroupEntries.value(set.group());
         }
-        byte[] key = question.key().key();
-        byte[] before = question.value(SystemTables.PRINCIPALS, key);
+        byte[] key = op.key().key();
+        byte[] before = op.value(SystemTables.PRINCIPALS, key);
         if (before == null) {
             return null;
         }
         if (operation instanceof Operation.ChangeGrants change) {
-            return value(changed(question, principal(key, before), change));
+            return value(changed(op, principal(key, before), change));
         }
         return operation instanceof Operation.RemovePrincipal
                 ? value(principal(key, before).removed())
                 : value(token(key, before).revoked());
     }
 
-    /** The current state of a principal, or null if there never was one with this id. */
-    static @Nullable Principal find(SystemOperation question, String id) throws IOException {
+    /** Returns a principal as the earlier operations of the batch have left it, or null if the id was never used. */
+    static @Nullable Principal find(SystemOperation op, String id) throws IOException {
         byte[] key = principalKey(id);
-        byte[] value = question.value(SystemTables.PRINCIPALS, key);
+        byte[] value = op.value(SystemTables.PRINCIPALS, key);
         return value == null ? null : principal(key, value);
     }
 
-    /** @throws RefusedException if there is no such principal, or it was removed */
-    static Principal requireActive(SystemOperation question, String id) throws IOException {
-        Principal principal = find(question, id);
+    /**
+     * Returns the active principal with the given id.
+     *
+     * @throws RefusedException if there is no such principal, or it was removed
+     */
+    static Principal requireActive(SystemOperation op, String id) throws IOException {
+        Principal principal = find(op, id);
         if (principal == null || !principal.active()) {
-            throw noPrincipal(question, id);
+            throw noPrincipal(op, id);
         }
         return principal;
     }
 
-    /** @throws RefusedException if there is no such token, or it was revoked */
-    static void requireActive(SystemOperation question, String principal, String id) throws IOException {
+    /**
+     * Checks that a principal has an active API token with the given id.
+     *
+     * @throws RefusedException if there is no such token, or it was revoked
+     */
+    static void requireActive(SystemOperation op, String principal, String id) throws IOException {
         byte[] key = tokenKey(principal, id);
-        byte[] value = question.value(SystemTables.PRINCIPALS, key);
+        byte[] value = op.value(SystemTables.PRINCIPALS, key);
         if (value == null || !token(key, value).active()) {
-            throw noToken(question, principal, id);
+            throw noToken(op, principal, id);
         }
     }
 
-    private static RefusedException noPrincipal(SystemOperation question, String id) {
-        return question.refuse(Reason.NO_SUCH_PRINCIPAL, "there is no principal with id " + id + ", or it was removed");
+    private static RefusedException noPrincipal(SystemOperation op, String id) {
+        return op.refuse(Reason.NO_SUCH_PRINCIPAL, "there is no principal with id " + id + ", or it was removed");
     }
 
-    private static RefusedException noToken(SystemOperation question, String principal, String id) {
-        return question.refuse(
+    private static RefusedException noToken(SystemOperation op, String principal, String id) {
+        return op.refuse(
                 Reason.NO_SUCH_PRINCIPAL,
                 "there is no token with id " + id + " of principal " + principal + ", or it was revoked");
     }
 
     @Override
-    Finding decide(SystemOperation question) throws IOException {
-        Operation operation = question.operation();
+    Finding decide(SystemOperation op) throws IOException {
+        Operation operation = op.operation();
         if (operation instanceof Operation.AddIfUnchanged guarded) {
-            question.requireLevel(GroupEntries.LEVEL, "a first login");
-            if (question.current() == null) {
-                requireUnchanged(question, guarded.entries());
+            op.requireLevel(GroupEntries.LEVEL, "a first login");
+            if (op.current() == null) {
+                requireUnchanged(op, guarded.entries());
             }
             return add(
-                    question,
+                    op,
                     value(guarded.add().principal()),
                     guarded.add().principal().name());
         }
         if (operation instanceof Operation.AddPrincipal add) {
-            return add(question, value(add.principal()), add.principal().name());
+            return add(op, value(add.principal()), add.principal().name());
         }
         if (operation instanceof Operation.AddToken add) {
-            requireActive(question, add.token().principal());
-            GroupEntries.requireNoGroup(question, add.token().principal());
-            return add(question, value(add.token()), null);
+            requireActive(op, add.token().principal());
+            GroupEntries.requireNoGroup(op, add.token().principal());
+            return add(op, value(add.token()), null);
         }
         if (operation instanceof Operation.SetGroup set) {
-            return GroupEntries.decide(question, set);
+            return GroupEntries.decide(op, set);
         }
         if (operation instanceof Operation.ChangeGrants change) {
-            Principal before = requireActive(question, change.principal());
-            Principal after = changed(question, before, change);
-            return question.current() != null && after.equals(before) ? question.exists() : question.adds(value(after));
+            Principal before = requireActive(op, change.principal());
+            Principal after = changed(op, before, change);
+            return op.current() != null && after.equals(before) ? op.exists() : op.adds(value(after));
         }
         return operation instanceof Operation.RemovePrincipal remove
-                ? remove(question, remove.principal())
-                : revoke(question, (Operation.RevokeToken) operation);
+                ? remove(op, remove.principal())
+                : revoke(op, (Operation.RevokeToken) operation);
     }
 
-    /** @param name name of a new principal, which must differ from all active ones; null if a token is added */
-    private static Finding add(SystemOperation question, byte[] value, @Nullable String name) throws IOException {
-        DecisionView.CurrentEntry current = question.current();
+    /**
+     * Validates the addition of a principal or an API token. Adding the same value again is idempotent.
+     *
+     * @param name the new principal's name, which no active principal may have; null if a token is added
+     */
+    private static Finding add(SystemOperation op, byte[] value, @Nullable String name) throws IOException {
+        DecisionView.CurrentEntry current = op.current();
         if (current == null) {
             if (name != null) {
-                requireFree(question, name);
+                requireNameUnused(op, name);
             }
-            return question.adds(value);
+            return op.adds(value);
         }
-        if (question.isValue(current, value)) {
-            return question.exists();
+        if (op.isValue(current, value)) {
+            return op.exists();
         }
-        throw question.refuse(Reason.PRINCIPAL_CONFLICT, "this id was used before (see _principals); use another one");
+        throw op.refuse(Reason.PRINCIPAL_CONFLICT, "this id was used before (see _principals); use another one");
     }
 
-    /** The keys with a prefix, and all that the batch has added. */
-    static Set<DecisionView.TableKey> keys(SystemOperation question, byte[] prefix) throws IOException {
-        Set<DecisionView.TableKey> keys = question.rules().view().keys(SystemTables.PRINCIPALS, prefix);
-        for (Planned entry : question.added()) {
+    /**
+     * Returns the keys of {@code _principals} that begin with a prefix, plus all keys that the current batch has added
+     * to that table, whatever their prefix.
+     */
+    static Set<DecisionView.TableKey> keys(SystemOperation op, byte[] prefix) throws IOException {
+        Set<DecisionView.TableKey> keys = op.rules().view().keys(SystemTables.PRINCIPALS, prefix);
+        for (Planned entry : op.added()) {
             if (entry.table().equals(SystemTables.PRINCIPALS)) {
                 keys.add(new DecisionView.TableKey(entry.table(), entry.key()));
             }
@@ -362,67 +381,73 @@ public final class PrincipalsTable extends SystemTable {
         return keys;
     }
 
-    /** @throws RefusedException if a principal was added or changed after the first {@code entries} entries */
-    private static void requireUnchanged(SystemOperation question, long entries) throws IOException {
-        for (DecisionView.TableKey key : keys(question, new byte[0])) {
+    /**
+     * Checks that no principal was added or changed after the first {@code entries} entries of the ledger.
+     *
+     * @throws RefusedException if one was
+     */
+    private static void requireUnchanged(SystemOperation op, long entries) throws IOException {
+        for (DecisionView.TableKey key : keys(op, new byte[0])) {
             DecisionView.CurrentEntry entry =
-                    isPrincipal(key.key()) ? question.rules().view().current(key.table(), key.key()) : null;
+                    isPrincipal(key.key()) ? op.rules().view().current(key.table(), key.key()) : null;
             if (entry != null && entry.sequence() >= entries) {
-                throw question.refuse(
-                        Reason.CREDENTIAL_CHANGED, "another principal was changed concurrently; try again");
+                throw op.refuse(Reason.CREDENTIAL_CHANGED, "another principal was changed concurrently; try again");
             }
         }
     }
 
-    private static void requireFree(SystemOperation question, String name) throws IOException {
-        for (DecisionView.TableKey other : keys(question, new byte[0])) {
-            byte[] value = isPrincipal(other.key()) ? question.value(SystemTables.PRINCIPALS, other.key()) : null;
+    private static void requireNameUnused(SystemOperation op, String name) throws IOException {
+        for (DecisionView.TableKey other : keys(op, new byte[0])) {
+            byte[] value = isPrincipal(other.key()) ? op.value(SystemTables.PRINCIPALS, other.key()) : null;
             Principal principal = value == null ? null : principal(other.key(), value);
             if (principal != null && principal.active() && principal.name().equals(name)) {
-                throw question.refuse(Reason.PRINCIPAL_CONFLICT, "there is already a principal '" + name + "'");
+                throw op.refuse(Reason.PRINCIPAL_CONFLICT, "there is already a principal '" + name + "'");
             }
         }
     }
 
-    /** Applies the change to the current grants, so that two concurrent changes both take effect. */
-    private static Principal changed(SystemOperation question, Principal before, Operation.ChangeGrants change) {
+    /**
+     * Returns the principal with the given grants added and revoked. The change is applied to the current grants, so
+     * that two concurrent changes both take effect.
+     */
+    private static Principal changed(SystemOperation op, Principal before, Operation.ChangeGrants change) {
         Set<Grant> grants = new TreeSet<>(before.grants());
         grants.addAll(change.granted());
         change.revoked().forEach(grants::remove);
         try {
             return before.with(grants);
         } catch (IllegalArgumentException e) {
-            throw question.refuse(Reason.INVALID, String.valueOf(e.getMessage()));
+            throw op.refuse(Reason.INVALID, String.valueOf(e.getMessage()));
         }
     }
 
-    private static Finding remove(SystemOperation question, String id) throws IOException {
-        Principal before = find(question, id);
+    private static Finding remove(SystemOperation op, String id) throws IOException {
+        Principal before = find(op, id);
         if (before == null) {
-            throw noPrincipal(question, id);
+            throw noPrincipal(op, id);
         }
-        if (question.current() != null && !before.active()) {
-            return question.exists();
+        if (op.current() != null && !before.active()) {
+            return op.exists();
         }
-        CredentialsTable.requireAllErased(question, id);
-        return question.adds(value(before.removed()));
+        CredentialsTable.requireAllErased(op, id);
+        return op.adds(value(before.removed()));
     }
 
-    private static Finding revoke(SystemOperation question, Operation.RevokeToken revoke) throws IOException {
-        byte[] key = question.key().key();
-        byte[] value = question.value(SystemTables.PRINCIPALS, key);
+    private static Finding revoke(SystemOperation op, Operation.RevokeToken revoke) throws IOException {
+        byte[] key = op.key().key();
+        byte[] value = op.value(SystemTables.PRINCIPALS, key);
         if (value == null) {
-            throw noToken(question, revoke.principal(), revoke.token());
+            throw noToken(op, revoke.principal(), revoke.token());
         }
         ApiToken before = token(key, value);
-        if (question.current() != null && !before.active()) {
-            return question.exists();
+        if (op.current() != null && !before.active()) {
+            return op.exists();
         }
-        CredentialsTable.requireErased(question, key);
-        return question.adds(value(before.revoked()));
+        CredentialsTable.requireErased(op, key);
+        return op.adds(value(before.revoked()));
     }
 
-    // ---- Verifying
+    // ---- Verifying stored entries
 
     @Override
     @Nullable

@@ -13,25 +13,29 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Visits the newest entry of each key in the range of a condition, also of deleted and expired keys.
+ * Iterates over the newest entry of each key in the range of a batch's condition, including deleted and expired keys.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class RangeWalk implements Closeable {
-    /** After this many revisions of a key, the walk seeks instead of stepping. */
+    /** The number of revisions of one key that are stepped over before the cursor seeks past the rest. */
     private static final int REVISIONS_WALKED_MAX = 8;
 
     private final KeyRange range;
     private final EntryCursor entries;
     private final DeadKeySkipper dead;
 
-    /** The current key; null before the first one. */
+    /** The current key, or null before the first call of {@link #next}. */
     private byte @Nullable [] key;
 
-    /** Whether the next step may jump over more dead keys. */
-    private boolean skips;
+    /** Whether the current key was reported as dead, so that {@link #next} may skip further dead keys. */
+    private boolean maySkipDead;
 
-    /** @param timeMicros {@link #skipDead} jumps only over keys that have expired at this time, or are deleted */
+    /**
+     * Opens an iterator that is positioned before the first key of the condition's range.
+     *
+     * @param timeMicros {@link #skipDead} skips only keys that are deleted, or have expired at this time
+     */
     RangeWalk(LsmIndex index, Condition.RangeUnchanged condition, long timeMicros) throws IOException {
         Memtable newest = index.state().active();
         this.range = condition.range();
@@ -39,28 +43,28 @@ final class RangeWalk implements Closeable {
         this.entries = index.cursor(condition.table());
     }
 
-    /** Moves to the next key of the range, or to the first one. Returns false if there is none. */
+    /** Moves to the next key of the range, or on the first call to its first key. Returns false if there is none. */
     boolean next() throws IOException {
         byte[] current = key;
         byte[] from = range.from();
-        boolean there;
+        boolean positioned;
         if (current != null) {
-            there = leave(current);
+            positioned = advancePast(current);
         } else {
-            there = from == null || from.length == 0 ? entries.first() : entries.seek(from, Long.MAX_VALUE);
+            positioned = from == null || from.length == 0 ? entries.first() : entries.seek(from, Long.MAX_VALUE);
         }
-        byte[] reached = there ? entries.key() : null;
-        if (reached == null || !range.contains(reached)) {
-            dead.end(reached);
+        byte[] nextKey = positioned ? entries.key() : null;
+        if (nextKey == null || !range.contains(nextKey)) {
+            dead.end(nextKey);
             return false;
         }
-        key = reached;
+        key = nextKey;
         return true;
     }
 
-    private boolean leave(byte[] current) throws IOException {
-        if (skips) {
-            skips = false;
+    private boolean advancePast(byte[] current) throws IOException {
+        if (maySkipDead) {
+            maySkipDead = false;
             byte[] bound = dead.add(current, entries.sequence(), value().expiredAt());
             if (bound != null) {
                 return dead.seek(entries, bound);
@@ -68,11 +72,11 @@ final class RangeWalk implements Closeable {
         } else {
             dead.end(current);
         }
-        boolean there = entries.next();
-        for (int steps = 1; there && isAt(current); steps++) {
-            there = steps < REVISIONS_WALKED_MAX ? entries.next() : entries.seek(current, -1);
+        boolean positioned = entries.next();
+        for (int steps = 1; positioned && isAt(current); steps++) {
+            positioned = steps < REVISIONS_WALKED_MAX ? entries.next() : entries.seek(current, -1);
         }
-        return there;
+        return positioned;
     }
 
     private boolean isAt(byte[] other) {
@@ -81,11 +85,12 @@ final class RangeWalk implements Closeable {
     }
 
     /**
-     * Says that the current key is <i>dead</i>: its newest entry is older than the condition, and hides it.
-     * {@link #next} may then leave out further dead keys. How many depends on what this process remembers.
+     * Reports that the current key is <i>dead</i>: its newest entry is older than the condition, and is a delete or has
+     * expired. {@link #next} may then skip further dead keys. How many depends on the dead ranges that this process has
+     * cached.
      */
     void skipDead() {
-        skips = true;
+        maySkipDead = true;
     }
 
     byte[] key() {
@@ -96,7 +101,9 @@ final class RangeWalk implements Closeable {
         return entries.sequence();
     }
 
-    /** Valid until the next step. */
+    /**
+     * Returns the index value of the current key's newest entry. It is valid only until the next call of {@link #next}.
+     */
     IndexValue value() throws IOException {
         return IndexValue.decode(entries);
     }

@@ -12,19 +12,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which retention rules and holds stood when, as verify finds them in the order of the ledger.
+ * Records which retention rules and legal holds were in effect at each sequence. {@code verify} fills it while reading
+ * the ledger in order.
  *
- * <p>Threading: one thread at a time. Memory grows with the number of changes of rules and holds.
+ * <p>Threading: not thread-safe. Memory grows with the number of changes to rules and holds.
  */
 public final class RetentionHistory {
     private final Map<TableName, NavigableMap<Long, RetentionRule>> rules = new HashMap<>();
-    private final Map<String, Span> standing = new HashMap<>();
+    private final Map<String, Span> active = new HashMap<>();
     private final List<Span> released = new ArrayList<>();
 
-    /** A hold, with the sequences of the entries that place and release it. */
+    /**
+     * A legal hold, with the sequences of the entries that placed and released it. {@code to} is {@code Long.MAX_VALUE}
+     * while it is active.
+     */
     private record Span(HoldsTable.Entry hold, long from, long to) {}
 
-    /** Adds a rule, and returns the one before it. */
+    /** Records a table's new retention rule, and returns the rule that it replaces. */
     RetentionRule set(TableName table, RetentionRule rule, long sequence) {
         RetentionRule before = ruleAt(table, sequence);
         rules.computeIfAbsent(table, unused -> new TreeMap<>()).put(sequence, rule);
@@ -37,29 +41,32 @@ public final class RetentionHistory {
         return newest == null ? RetentionRule.NONE : newest.getValue();
     }
 
-    /** The hold of a name that stands after the entries so far, or null. */
+    /** Returns the currently active legal hold with the given name, or null if there is none. */
     HoldsTable.@Nullable Entry activeHold(String name) {
-        Span span = standing.get(name);
+        Span span = active.get(name);
         return span == null ? null : span.hold();
     }
 
-    /** Places or releases a hold. */
+    /** Records an entry of {@code _holds}, which places or releases a legal hold. */
     void add(HoldsTable.Entry hold, long sequence) {
-        Span before = standing.remove(hold.name());
+        Span before = active.remove(hold.name());
         if (before != null) {
             released.add(new Span(before.hold(), before.from(), sequence));
         }
         if (hold.active()) {
-            standing.put(hold.name(), new Span(hold, sequence, Long.MAX_VALUE));
+            active.put(hold.name(), new Span(hold, sequence, Long.MAX_VALUE));
         }
     }
 
-    /** What protected a table when the entry with a sequence was written. */
+    /**
+     * Returns the retention rule and legal holds that protected a table when the entry with the given sequence was
+     * written.
+     */
     public ErasureProtection at(TableName table, long sequence) {
         return new ErasureProtection(
                 table,
                 ruleAt(table, sequence),
-                Stream.concat(released.stream(), standing.values().stream())
+                Stream.concat(released.stream(), active.values().stream())
                         .filter(span -> span.from() < sequence && sequence < span.to())
                         .map(Span::hold)
                         .toList());

@@ -15,9 +15,12 @@ import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** {@code _retention}: how long the values of a table stay, keyed by its name. The time to keep them never shrinks. */
+/**
+ * The system table {@code _retention}, which stores each table's {@link RetentionRule}, keyed by table name. The
+ * minimum retention period can never be shortened.
+ */
 public final class RetentionTable extends SystemTable {
-    /** The first level of the rules that has this table, {@code _holds} and {@code _sweeps}. */
+    /** The lowest feature version that supports {@code _retention}, {@code _holds} and {@code _sweeps}. */
     public static final int LEVEL = 6;
 
     @Override
@@ -25,12 +28,15 @@ public final class RetentionTable extends SystemTable {
         return SystemTables.RETENTION;
     }
 
-    /** The key of a table, here and in {@code _sweeps}. */
+    /** Returns the key under which {@code _retention} and {@code _sweeps} store a table's entry. */
     public static byte[] key(TableName table) {
         return table.toString().getBytes(UTF_8);
     }
 
-    /** Parses a value, which is null for a table without a rule. */
+    /**
+     * Parses a value of {@code _retention}. Null means that the table has no entry, and gives
+     * {@link RetentionRule#NONE}.
+     */
     public static RetentionRule parse(byte @Nullable [] value) throws CorruptionException {
         if (value == null) {
             return RetentionRule.NONE;
@@ -46,11 +52,11 @@ public final class RetentionTable extends SystemTable {
         }
     }
 
-    /** The rule of a table, with the changes of the batch so far. */
-    static RetentionRule of(SystemOperation question, TableName table) throws IOException {
-        return question.rules().batchLevel() < LEVEL
+    /** Returns a table's retention rule, including changes by earlier operations of the current batch. */
+    static RetentionRule of(SystemOperation op, TableName table) throws IOException {
+        return op.rules().batchLevel() < LEVEL
                 ? RetentionRule.NONE
-                : parse(question.value(SystemTables.RETENTION, key(table)));
+                : parse(op.value(SystemTables.RETENTION, key(table)));
     }
 
     @Override
@@ -59,58 +65,61 @@ public final class RetentionTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(SystemOperation question) throws IOException {
-        RetentionRule rule = changed(question);
+    byte[] valueOf(SystemOperation op) throws IOException {
+        RetentionRule rule = changed(op);
         return SystemTables.json(out -> {
             out.writeNumberField("keep", rule.keep().toSeconds());
             out.writeNumberField("erase_after", rule.eraseAfter().toSeconds());
         });
     }
 
-    private static RetentionRule changed(SystemOperation question) throws IOException {
-        Operation.SetRetention set = (Operation.SetRetention) question.operation();
+    private static RetentionRule changed(SystemOperation op) throws IOException {
+        Operation.SetRetention set = (Operation.SetRetention) op.operation();
         try {
-            return set.appliedTo(of(question, set.table()));
+            return set.appliedTo(of(op, set.table()));
         } catch (IllegalArgumentException e) {
-            throw question.refuse(Reason.RETENTION_CONFLICT, "table '" + set.table() + "': " + e.getMessage());
+            throw op.refuse(Reason.RETENTION_CONFLICT, "table '" + set.table() + "': " + e.getMessage());
         }
     }
 
     @Override
-    Finding decide(SystemOperation question) throws IOException {
-        TableName table = ((Operation.SetRetention) question.operation()).table();
-        requireLevel(question);
-        question.requireTable(table);
-        RetentionRule before = of(question, table);
-        RetentionRule rule = changed(question);
-        String shrinks = shrinks(table, before, rule);
-        if (shrinks != null) {
-            throw question.refuse(Reason.RETENTION_CONFLICT, shrinks);
+    Finding decide(SystemOperation op) throws IOException {
+        TableName table = ((Operation.SetRetention) op.operation()).table();
+        requireLevel(op);
+        op.requireTable(table);
+        RetentionRule before = of(op, table);
+        RetentionRule rule = changed(op);
+        String problem = shorteningProblem(table, before, rule);
+        if (problem != null) {
+            throw op.refuse(Reason.RETENTION_CONFLICT, problem);
         }
-        if (!rule.eraseAfter().isZero() && !question.rules().table(table).erasable()) {
-            throw question.refuse(
+        if (!rule.eraseAfter().isZero() && !op.rules().table(table).erasable()) {
+            throw op.refuse(
                     Reason.RETENTION_CONFLICT,
                     "table '" + table + "' is not erasable, so its old values cannot be erased; make it erasable too");
         }
-        return rule.equals(before) && question.current() != null ? question.exists() : question.adds(valueOf(question));
+        return rule.equals(before) && op.current() != null ? op.exists() : op.adds(valueOf(op));
     }
 
-    private static @Nullable String shrinks(TableName table, RetentionRule before, RetentionRule after) {
+    private static @Nullable String shorteningProblem(TableName table, RetentionRule before, RetentionRule after) {
         return after.keep().compareTo(before.keep()) < 0
                 ? "table '" + table + "' keeps its values for " + RetentionRule.text(before.keep())
                         + ". That period can only grow, and cannot become " + RetentionRule.text(after.keep())
                 : null;
     }
 
-    static void requireLevel(SystemOperation question) {
-        int level = question.rules().batchLevel();
+    static void requireLevel(SystemOperation op) {
+        int level = op.rules().batchLevel();
         if (level < LEVEL) {
-            throw question.refuse(
+            throw op.refuse(
                     Reason.LEVEL_CONFLICT, "retention needs level " + LEVEL + " of the rules, which is " + level);
         }
     }
 
-    /** What is wrong if an entry of this table, {@code _holds} or {@code _sweeps} comes before its level; or null. */
+    /**
+     * Returns an error message if an entry of {@code _retention}, {@code _holds} or {@code _sweeps} was written while
+     * the feature version was too low for it, and otherwise null.
+     */
     static @Nullable String checkLevel(EntryLeaf leaf, SystemTableHistory history) {
         return history.level < LEVEL && history.isWhole
                 ? leaf.table() + " needs level " + LEVEL + " of the rules, found " + history.level
@@ -131,6 +140,6 @@ public final class RetentionTable extends SystemTable {
             return "_retention: the key is no table: " + e.getMessage();
         }
         RetentionRule rule = parse(value);
-        return shrinks(table, history.retention.set(table, rule, sequence), rule);
+        return shorteningProblem(table, history.retention.set(table, rule, sequence), rule);
     }
 }

@@ -20,14 +20,18 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code _rules}: what each table requires of its values, keyed by its name, and whether tables must be created. No
- * condition is read here: see {@link Batch.RuleCheck}.
+ * The system table {@code _rules}, which stores each table's constraint, keyed by table name. One more key says whether
+ * tables can be created implicitly by a write. This class never evaluates a constraint: the proposer does, and attaches
+ * a {@link Batch.RuleCheck}.
  */
 public final class RulesTable extends SystemTable {
-    /** The first level of the rules that has this table. */
+    /** The lowest feature version that supports {@code _rules}. */
     public static final int LEVEL = 9;
 
-    /** The key that says whether a table that was not created takes writes. No table of a client has this name. */
+    /**
+     * The key of the setting that says whether a table accepts writes without having been created. No user table can
+     * have this name.
+     */
     public static final byte[] IMPLICIT = "_implicit".getBytes(UTF_8);
 
     @Override
@@ -39,7 +43,10 @@ public final class RulesTable extends SystemTable {
         return table.toString().getBytes(UTF_8);
     }
 
-    /** The condition in a value, which is null for a table that never had one. Empty for none. */
+    /**
+     * Returns the constraint expression in a value of {@code _rules}, or an empty string if there is no constraint. A
+     * null value means that the table never had one.
+     */
     public static String condition(byte @Nullable [] value) throws CorruptionException {
         String condition = value == null ? "" : SystemTables.parse(value).get("require");
         if (condition == null) {
@@ -48,7 +55,10 @@ public final class RulesTable extends SystemTable {
         return condition;
     }
 
-    /** Parses the value of {@link #IMPLICIT}, which is null if it was never set. */
+    /**
+     * Parses the value of {@link #IMPLICIT}, and returns whether implicit tables are allowed. A null value means that
+     * it was never set, which allows them.
+     */
     public static boolean allowsImplicit(byte @Nullable [] value) throws CorruptionException {
         String allowed = value == null ? "true" : SystemTables.parse(value).get("allowed");
         if (!"true".equals(allowed) && !"false".equals(allowed)) {
@@ -58,7 +68,10 @@ public final class RulesTable extends SystemTable {
         return "true".equals(allowed);
     }
 
-    /** The table of a put or delete if it was not created, and is not {@code default}; otherwise null. */
+    /**
+     * Returns the table that a put or delete writes if that table was never created and is not {@code default}.
+     * Otherwise returns null.
+     */
     static @Nullable TableName implicitTable(Operation operation, SystemRules rules) {
         TableName table = operation instanceof Operation.Put put
                 ? put.table()
@@ -66,7 +79,11 @@ public final class RulesTable extends SystemTable {
         return table.equals(TableName.DEFAULT) || rules.table(table).declared() ? null : table;
     }
 
-    /** @throws RefusedException if a batch writes to a table that would have to be created */
+    /**
+     * Checks that a batch writes only to created tables, if implicit tables are disabled.
+     *
+     * @throws RefusedException if it writes to another table
+     */
     static void checkTables(Batch batch, SystemRules rules) throws IOException {
         List<Operation> operations = batch.operations();
         for (int i = 0; rules.batchLevel() >= LEVEL && i < operations.size(); i++) {
@@ -86,7 +103,11 @@ public final class RulesTable extends SystemTable {
         }
     }
 
-    /** @throws RefusedException if the proposer of a batch has missed a rule, or has found that a value fails one */
+    /**
+     * Checks the result of the constraint check that the proposer attached to a batch.
+     *
+     * @throws RefusedException if a table's constraint has changed since that check, or a value violated a constraint
+     */
     static void checkValues(Batch batch, SystemRules rules) throws IOException {
         if (rules.batchLevel() < LEVEL) {
             return;
@@ -119,28 +140,28 @@ public final class RulesTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(SystemOperation question) {
+    byte[] valueOf(SystemOperation op) {
         return SystemTables.json(out -> {
-            if (question.operation() instanceof Operation.SetRule set) {
+            if (op.operation() instanceof Operation.SetRule set) {
                 out.writeStringField("require", set.condition());
             } else {
-                out.writeBooleanField("allowed", ((Operation.SetImplicitTables) question.operation()).allowed());
+                out.writeBooleanField("allowed", ((Operation.SetImplicitTables) op.operation()).allowed());
             }
         });
     }
 
     @Override
-    Finding decide(SystemOperation question) throws IOException {
-        int level = question.rules().batchLevel();
+    Finding decide(SystemOperation op) throws IOException {
+        int level = op.rules().batchLevel();
         if (level < LEVEL) {
-            throw question.refuse(Reason.LEVEL_CONFLICT, levelProblem(level));
+            throw op.refuse(Reason.LEVEL_CONFLICT, levelProblem(level));
         }
-        if (question.operation() instanceof Operation.SetRule set) {
-            question.requireTable(set.table());
+        if (op.operation() instanceof Operation.SetRule set) {
+            op.requireTable(set.table());
         }
-        byte[] value = valueOf(question);
-        DecisionView.CurrentEntry current = question.current();
-        return current != null && question.isValue(current, value) ? question.exists() : question.adds(value);
+        byte[] value = valueOf(op);
+        DecisionView.CurrentEntry current = op.current();
+        return current != null && op.isValue(current, value) ? op.exists() : op.adds(value);
     }
 
     private static String levelProblem(int level) {

@@ -11,10 +11,10 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out which values were erased by reading the whole ledger once. For a database that is open read-only and whose
- * index is too far behind.
+ * Determines which values are erased by scanning the whole ledger once, on first use. A read-only database uses this
+ * when its index is too far behind the ledger to be read.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class ScannedErasures implements ErasedValues {
     private final Ledger ledger;

@@ -15,22 +15,24 @@ import io.blockdb.proof.ShardLayout;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** {@code _shards}: one entry, which says that this ledger is a shard and names all others. */
+/**
+ * The system table {@code _shards}. Its only entry marks this ledger as a shard, and lists the ledgers of all shards.
+ */
 public final class ShardsTable extends SystemTable {
-    /** The first level of the rules that has this table, {@code _parts} and two-phase commit. */
+    /** The lowest feature version that supports {@code _shards}, {@code _parts} and two-phase commit. */
     public static final int LEVEL = 5;
 
-    /** The key of the entry. */
+    /** Returns the key of the only entry of {@code _shards}. */
     public static byte[] key() {
         return ShardLayout.KEY.getBytes(UTF_8);
     }
 
-    /** Whether a ledger has the entry. */
+    /** Returns whether the ledger is a shard, which is the case if {@code _shards} has its entry. */
     static boolean isShard(DecisionView view) throws IOException {
         return view.current(SystemTables.SHARDS, key()) != null;
     }
 
-    /** Parses the value of the entry. */
+    /** Parses the shard layout in a value of {@code _shards}. */
     public static ShardLayout parse(byte[] value) throws CorruptionException {
         try {
             return ShardLayout.parse(value);
@@ -50,46 +52,45 @@ public final class ShardsTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(SystemOperation question) {
-        return ((Operation.DeclareShards) question.operation()).layout().encode();
+    byte[] valueOf(SystemOperation op) {
+        return ((Operation.DeclareShards) op.operation()).layout().encode();
     }
 
     @Override
-    Finding decide(SystemOperation question) throws IOException {
-        if (question.rules().batchLevel() < LEVEL) {
-            throw question.refuse(
+    Finding decide(SystemOperation op) throws IOException {
+        if (op.rules().batchLevel() < LEVEL) {
+            throw op.refuse(
                     Reason.LEVEL_CONFLICT,
                     "shards need level " + LEVEL + " of the rules, which is "
-                            + question.rules().batchLevel());
+                            + op.rules().batchLevel());
         }
-        LedgerId own = question.rules().ledgerId();
-        if (own == null
-                || ((Operation.DeclareShards) question.operation()).layout().shardOf(own) < 0) {
-            throw question.refuse(Reason.INVALID, "the layout does not name this ledger");
+        LedgerId own = op.rules().ledgerId();
+        if (own == null || ((Operation.DeclareShards) op.operation()).layout().shardOf(own) < 0) {
+            throw op.refuse(Reason.INVALID, "the layout does not name this ledger");
         }
-        DecisionView.CurrentEntry current = question.current();
-        if (current != null && question.isValue(current, valueOf(question))) {
-            return question.exists();
+        DecisionView.CurrentEntry current = op.current();
+        if (current != null && op.isValue(current, valueOf(op))) {
+            return op.exists();
         }
         if (current != null
-                || question.hasEntries(SystemTables.TABLES)
-                || question.hasEntries(SystemTables.INDEXES)
-                || question.hasEntries(SystemTables.STATE)
-                || question.hasEntries(SystemTables.TOTALS)) {
-            throw question.refuse(Reason.INVALID, "this ledger has tables, indexes or other shards already");
+                || op.hasEntries(SystemTables.TABLES)
+                || op.hasEntries(SystemTables.INDEXES)
+                || op.hasEntries(SystemTables.STATE)
+                || op.hasEntries(SystemTables.TOTALS)) {
+            throw op.refuse(Reason.INVALID, "this ledger has tables, indexes or other shards already");
         }
-        return question.adds(valueOf(question));
+        return op.adds(valueOf(op));
     }
 
     @Override
     public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, SystemTableHistory history)
             throws IOException {
-        boolean again = history.hasLayout;
+        boolean hadLayout = history.hasLayout;
         history.hasLayout = true;
         if (value != null && history.ledgerId != null && parse(value).shardOf(history.ledgerId) < 0) {
             return "_shards does not name this ledger";
         }
-        if (again) {
+        if (hadLayout) {
             return "_shards has a second entry";
         }
         return history.level < LEVEL && history.isWhole

@@ -17,25 +17,32 @@ import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** {@code _state}: which tables are proved, and their roots. The rules never judge the hash of a root. */
+/**
+ * The system table {@code _state}, keyed by table name. An entry either switches a table's state proofs on or off, or
+ * records a new Merkle root of the table. Batch validation never checks a root's hash.
+ */
 public final class StateTable extends SystemTable {
-    /** The first level of the rules that has this table. */
+    /** The lowest feature version that supports {@code _state}. */
     public static final int LEVEL = 7;
 
     private static final byte[] ON = "{\"state\":\"on\"}".getBytes(UTF_8);
     private static final byte[] OFF = "{\"state\":\"off\"}".getBytes(UTF_8);
 
     /**
-     * A parsed value.
+     * A parsed value of {@code _state}.
      *
-     * @param proved false only for the switch to off
-     * @param root null for a switch
+     * @param proved whether the table has state proofs after this entry
+     * @param root the table's new root, or null if the entry only switches proofs on or off
      */
     public record Entry(boolean proved, @Nullable StateRoot root) {}
 
-    /** A ledger's place among the shards. */
+    /** A ledger's shard number, and the total number of shards. An unsharded ledger is shard 0 of 1. */
     public record Place(int shard, int shards) {
-        /** @param layout the value in {@code _shards}; null without shards */
+        /**
+         * Returns the position of a ledger in a shard layout.
+         *
+         * @param layout the value in {@code _shards}, or null if the ledger is not sharded
+         */
         public static Place of(byte @Nullable [] layout, @Nullable LedgerId ledger) throws CorruptionException {
             if (layout == null || ledger == null) {
                 return new Place(0, 1);
@@ -45,17 +52,17 @@ public final class StateTable extends SystemTable {
         }
     }
 
-    /** Why the proofs of a table cannot be switched off. */
+    /** Returns the error message for switching off the state proofs of a table that never had them. */
     public static String neverProved(TableName table) {
         return "table '" + table + "' was never proved, so there is nothing to switch off";
     }
 
-    /** The key of a table. */
+    /** Returns the key under which {@code _state} stores a table's entries. */
     public static byte[] key(TableName table) {
         return table.toString().getBytes(UTF_8);
     }
 
-    /** The table of a key. */
+    /** Returns the table that a key of {@code _state} names. */
     public static TableName table(byte[] key) throws CorruptionException {
         try {
             return TableName.of(new String(key, UTF_8));
@@ -64,7 +71,7 @@ public final class StateTable extends SystemTable {
         }
     }
 
-    /** Parses a value. Null stands for a table without an entry. */
+    /** Parses a value of {@code _state}. Null means that the table has no entry, and so is not proved. */
     public static Entry parse(byte @Nullable [] value) throws CorruptionException {
         if (value == null || Arrays.equals(value, OFF) || Arrays.equals(value, ON)) {
             return new Entry(Arrays.equals(value, ON), null);
@@ -77,21 +84,21 @@ public final class StateTable extends SystemTable {
     }
 
     /**
-     * Why a root is refused, or null.
+     * Returns why a new root of a table must be rejected, or null if it is acceptable.
      *
-     * @param before the table's previous entry
-     * @param height of the root's block
+     * @param before the table's previous entry in {@code _state}
+     * @param height the height of the block that contains the root's entry
      */
-    public static @Nullable String problem(Entry before, StateRoot root, long height, Place place) {
+    public static @Nullable String problem(Entry before, StateRoot root, long height, Place shardPosition) {
         if (!before.proved()) {
             return "the table is not proved";
         }
         if (root.blocks() > height) {
             return "it covers blocks from its own on: expected at most " + height + ", found " + root.blocks();
         }
-        if (root.shard() != place.shard() || root.shards() != place.shards()) {
-            return "it names another shard: expected " + place.shard() + " of " + place.shards() + ", found "
-                    + root.shard() + " of " + root.shards();
+        if (root.shard() != shardPosition.shard() || root.shards() != shardPosition.shards()) {
+            return "it names another shard: expected " + shardPosition.shard() + " of " + shardPosition.shards()
+                    + ", found " + root.shard() + " of " + root.shards();
         }
         StateRoot previous = before.root();
         return previous != null && root.entries() <= previous.entries()
@@ -113,57 +120,57 @@ public final class StateTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(SystemOperation question) {
-        if (question.operation() instanceof Operation.SetProved set) {
+    byte[] valueOf(SystemOperation op) {
+        if (op.operation() instanceof Operation.SetProved set) {
             return set.proved() ? ON : OFF;
         }
-        return ((Operation.AddRoot) question.operation()).root().encode();
+        return ((Operation.AddRoot) op.operation()).root().encode();
     }
 
     @Override
-    Finding decide(SystemOperation question) throws IOException {
-        byte[] value = question.value(SystemTables.STATE, question.key().key());
-        if (question.operation() instanceof Operation.SetProved set) {
-            return decideSwitch(question, set, value);
+    Finding decide(SystemOperation op) throws IOException {
+        byte[] value = op.value(SystemTables.STATE, op.key().key());
+        if (op.operation() instanceof Operation.SetProved set) {
+            return decideSwitch(op, set, value);
         }
-        Operation.AddRoot add = (Operation.AddRoot) question.operation();
-        if (Arrays.equals(value, valueOf(question))) {
-            return question.exists();
+        Operation.AddRoot add = (Operation.AddRoot) op.operation();
+        if (Arrays.equals(value, valueOf(op))) {
+            return op.exists();
         }
-        Place place = Place.of(
-                question.value(SystemTables.SHARDS, ShardsTable.key()),
-                question.rules().ledgerId());
-        String problem =
-                problem(parse(value), add.root(), question.rules().view().height(), place);
+        Place shardPosition = Place.of(
+                op.value(SystemTables.SHARDS, ShardsTable.key()), op.rules().ledgerId());
+        String problem = problem(parse(value), add.root(), op.rules().view().height(), shardPosition);
         if (problem != null) {
-            throw question.refuse(
-                    Reason.TABLE_CONFLICT, "the root of table '" + add.table() + "' is refused: " + problem);
+            throw op.refuse(Reason.TABLE_CONFLICT, "the root of table '" + add.table() + "' is refused: " + problem);
         }
-        return question.adds(valueOf(question));
+        return op.adds(valueOf(op));
     }
 
-    private Finding decideSwitch(SystemOperation question, Operation.SetProved set, byte @Nullable [] value)
+    private Finding decideSwitch(SystemOperation op, Operation.SetProved set, byte @Nullable [] value)
             throws IOException {
         TableName name = set.table();
         if (name.isSystem()) {
-            throw question.refuse(Reason.NO_SUCH_TABLE, "table '" + name + "' is BlockDB's own");
+            throw op.refuse(Reason.NO_SUCH_TABLE, "table '" + name + "' is BlockDB's own");
         }
-        if (!question.rules().table(name).declared() && !name.equals(TableName.DEFAULT) && !question.hasEntries(name)) {
-            throw question.refuse(Reason.NO_SUCH_TABLE, "there is no table '" + name + "'; create it first");
+        if (!op.rules().table(name).declared() && !name.equals(TableName.DEFAULT) && !op.hasEntries(name)) {
+            throw op.refuse(Reason.NO_SUCH_TABLE, "there is no table '" + name + "'; create it first");
         }
         if (value == null && !set.proved()) {
-            throw question.refuse(Reason.TABLE_CONFLICT, neverProved(name));
+            throw op.refuse(Reason.TABLE_CONFLICT, neverProved(name));
         }
-        if (question.rules().batchLevel() < LEVEL) {
-            throw question.refuse(
+        if (op.rules().batchLevel() < LEVEL) {
+            throw op.refuse(
                     Reason.LEVEL_CONFLICT,
                     "a proved table needs level " + LEVEL + " of the rules, which is "
-                            + question.rules().batchLevel());
+                            + op.rules().batchLevel());
         }
-        return parse(value).proved() == set.proved() ? question.exists() : question.adds(valueOf(question));
+        return parse(value).proved() == set.proved() ? op.exists() : op.adds(valueOf(op));
     }
 
-    /** The rules of roots are checked where their hashes are, because that reads the roots in order. */
+    /**
+     * Checks the format of an entry of {@code _state}, and the feature version. {@code TableAudit} checks the rules for
+     * roots together with their hashes, because it reads a table's roots in order.
+     */
     @Override
     public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, SystemTableHistory history)
             throws IOException {

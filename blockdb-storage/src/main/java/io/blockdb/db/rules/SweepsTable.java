@@ -11,9 +11,12 @@ import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** {@code _sweeps}: how far the background erasure has come in each table. Any member can go on from there. */
+/**
+ * The system table {@code _sweeps}, which records how far age-based erasure has progressed in each table, so that any
+ * member can continue it.
+ */
 public final class SweepsTable extends SystemTable {
-    /** A parsed entry. {@link Operation.Sweep} describes the numbers. */
+    /** The progress of age-based erasure in one table. {@link Operation.Sweep} describes the components. */
     public record Progress(long next, long held, long seen) {}
 
     @Override
@@ -21,7 +24,7 @@ public final class SweepsTable extends SystemTable {
         return SystemTables.SWEEPS;
     }
 
-    /** Parses the value of an entry. */
+    /** Parses a value of {@code _sweeps}. */
     public static Progress parse(byte[] value) throws CorruptionException {
         Map<String, String> fields = SystemTables.parse(value);
         try {
@@ -41,8 +44,8 @@ public final class SweepsTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(SystemOperation question) {
-        Operation.Sweep sweep = (Operation.Sweep) question.operation();
+    byte[] valueOf(SystemOperation op) {
+        Operation.Sweep sweep = (Operation.Sweep) op.operation();
         return SystemTables.json(out -> {
             out.writeNumberField("next", sweep.next());
             out.writeNumberField("held", sweep.held());
@@ -51,16 +54,15 @@ public final class SweepsTable extends SystemTable {
     }
 
     @Override
-    Finding decide(SystemOperation question) throws IOException {
-        Operation.Sweep sweep = (Operation.Sweep) question.operation();
-        DecisionView.CurrentEntry rule = question.rules()
-                .view()
-                .current(SystemTables.RETENTION, question.key().key());
+    Finding decide(SystemOperation op) throws IOException {
+        Operation.Sweep sweep = (Operation.Sweep) op.operation();
+        DecisionView.CurrentEntry rule =
+                op.rules().view().current(SystemTables.RETENTION, op.key().key());
         if (rule == null || rule.sequence() != sweep.rule()) {
-            throw question.refuse(
+            throw op.refuse(
                     Reason.RETENTION_CONFLICT, "the retention rule of table '" + sweep.table() + "' has changed");
         }
-        return question.adds(valueOf(question));
+        return op.adds(valueOf(op));
     }
 
     @Override

@@ -14,14 +14,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operation on a system table, with the context for its decision.
+ * An operation on a system table, together with the context needed to validate it.
  *
  * @param operation the operation
- * @param key the key that it writes
- * @param number its index in the batch
- * @param salt its salt, or an empty array
+ * @param key the system table and key that the operation writes
+ * @param number the operation's index in its batch
+ * @param salt the operation's salt, or an empty array
  * @param added the entries that earlier operations of the batch add
- * @param rules the current tables, keys and level
+ * @param rules the current table definitions, legal holds and feature version
  */
 record SystemOperation(
         Operation operation,
@@ -34,7 +34,7 @@ record SystemOperation(
         return rules.view();
     }
 
-    /** The newest entry of the operation's key before this batch, or null. */
+    /** Returns the newest entry of this operation's key before the current batch, or null if there is none. */
     DecisionView.@Nullable CurrentEntry current() throws IOException {
         return view().current(key.table(), key.key());
     }
@@ -47,19 +47,22 @@ record SystemOperation(
         return view().erasedBy(current) >= 0;
     }
 
-    /** The current value of a key, including earlier operations of this batch; null if it has none. */
-    byte @Nullable [] value(TableName table, byte[] of) throws IOException {
+    /**
+     * Returns the current value of a key, including writes by earlier operations of this batch, or null if the key has
+     * no entry.
+     */
+    byte @Nullable [] value(TableName table, byte[] entryKey) throws IOException {
         for (int i = added.size() - 1; i >= 0; i--) {
             Planned entry = added.get(i);
-            if (entry.table().equals(table) && Arrays.equals(entry.key(), of)) {
+            if (entry.table().equals(table) && Arrays.equals(entry.key(), entryKey)) {
                 return entry.value();
             }
         }
-        DecisionView.CurrentEntry current = view().current(table, of);
+        DecisionView.CurrentEntry current = view().current(table, entryKey);
         return current == null ? null : view().value(current);
     }
 
-    /** Whether a table has entries, including those that this batch adds. */
+    /** Returns whether a table has entries, including those that earlier operations of this batch add. */
     boolean hasEntries(TableName table) throws IOException {
         for (Planned entry : added) {
             if (entry.table().equals(table)) {
@@ -69,7 +72,11 @@ record SystemOperation(
         return view().hasEntries(table);
     }
 
-    /** @throws RefusedException unless a table of clients was created or has entries */
+    /**
+     * Checks that a user table exists: it was created, has entries, or is {@code default}.
+     *
+     * @throws RefusedException if it does not, or is a system table
+     */
     void requireTable(TableName table) throws IOException {
         if (table.isSystem()) {
             throw refuse(Reason.NO_SUCH_TABLE, "table '" + table + "' is BlockDB's own");
@@ -79,7 +86,12 @@ record SystemOperation(
         }
     }
 
-    /** @throws RefusedException if the rules have not reached a level */
+    /**
+     * Checks that the ledger has at least the given feature version.
+     *
+     * @param what the feature that needs it, for the error message
+     * @throws RefusedException if the version is lower
+     */
     void requireLevel(int level, String what) {
         if (rules.batchLevel() < level) {
             throw refuse(
@@ -88,7 +100,10 @@ record SystemOperation(
         }
     }
 
-    /** The result for an operation that adds an entry. Only credentials have a salt. */
+    /**
+     * Returns the result that accepts this operation, and adds an entry with the given value. The entry is salted only
+     * if it is a credential.
+     */
     Finding adds(byte[] value) {
         return new Finding.Adds(new Planned(
                 EntryLeaf.KIND_PUT,
@@ -100,7 +115,7 @@ record SystemOperation(
                 null));
     }
 
-    /** The result for an operation that matches the current entry of its key. */
+    /** Returns the result for an operation that repeats the current entry of its key, and so adds nothing. */
     Finding exists() throws IOException {
         DecisionView.CurrentEntry current = current();
         if (current == null) {

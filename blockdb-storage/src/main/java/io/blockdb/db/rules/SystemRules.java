@@ -15,11 +15,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The current tables, the level of the rules, and the name of the keys, while the batches of a proposal are decided.
- * The changes of an operation apply to the later operations of its batch. They apply to later batches if the batch is
- * accepted. Each {@link SystemTable} decides its own operations.
+ * Tracks the table definitions, feature version, legal holds and origin of the signing keys while the batches of a
+ * proposal are validated. An operation's changes are visible to later operations of its batch, and to later batches
+ * only if the batch is accepted. Operations on system tables are dispatched to their {@link SystemTable}.
  *
- * <p>Threading: the committer only.
+ * <p>Threading: confined to the thread that holds the commit lock.
  */
 final class SystemRules {
     private final DecisionView view;
@@ -28,22 +28,28 @@ final class SystemRules {
     private final long timestamp;
     private final long now;
 
-    /** Tables that the accepted batches have changed. Most proposals change none and need no map. */
-    private Map<TableName, TableInfo> accepted = Map.of();
+    /**
+     * The table definitions that the accepted batches have changed. Allocated on the first change, because most
+     * proposals make none.
+     */
+    private Map<TableName, TableInfo> acceptedTables = Map.of();
 
-    /** Tables that the current batch has changed. */
-    private Map<TableName, TableInfo> batch = Map.of();
+    /** The table definitions that the current batch has changed. */
+    private Map<TableName, TableInfo> batchTables = Map.of();
 
     private int level;
     private int batchLevel;
 
-    /** The origin of the keys that the current batch adds. */
+    /** The origin (ledger name) of the signing keys that the current batch adds, or null if it has added none. */
     private @Nullable Origin batchOrigin;
 
-    /** Null until the current batch needs them. */
+    /** The active legal holds by name, or null until the current batch needs them. */
     private @Nullable Map<String, HoldsTable.Entry> holds;
 
-    /** {@code timestamp} and {@code now} are as for {@link BatchDecider}. */
+    /**
+     * Creates the state for one proposal. {@code timestamp} is that of the new block, and {@code now} the time of the
+     * proposal, both in microseconds since the epoch.
+     */
     SystemRules(
             DecisionView view, TableCatalog catalog, int level, @Nullable LedgerId ledgerId, long timestamp, long now) {
         this.timestamp = timestamp;
@@ -55,23 +61,23 @@ final class SystemRules {
         this.ledgerId = ledgerId;
     }
 
-    /** Begins a batch. */
+    /** Begins a batch, and discards any changes that {@link #end} has not accepted. */
     void begin() {
-        batch = Map.of();
+        batchTables = Map.of();
         batchOrigin = null;
         holds = null;
         batchLevel = level;
     }
 
-    /** Ends a batch. Discards its changes if it was refused. */
+    /** Ends a batch. Keeps its changes if it was accepted, and otherwise discards them. */
     void end(boolean wasAccepted) {
         if (wasAccepted) {
             level = batchLevel;
-            if (!batch.isEmpty()) {
-                batch.values().forEach(info -> accepted = with(accepted, info));
+            if (!batchTables.isEmpty()) {
+                batchTables.values().forEach(info -> acceptedTables = with(acceptedTables, info));
             }
         }
-        batch = Map.of();
+        batchTables = Map.of();
     }
 
     private static Map<TableName, TableInfo> with(Map<TableName, TableInfo> tables, TableInfo info) {
@@ -83,16 +89,16 @@ final class SystemRules {
     // ---- What the proposal has changed
 
     List<TableInfo> tablesChanged() {
-        return accepted.isEmpty() ? List.of() : List.copyOf(accepted.values());
+        return acceptedTables.isEmpty() ? List.of() : List.copyOf(acceptedTables.values());
     }
 
     int level() {
         return level;
     }
 
-    // ---- Deciding
+    // ---- Validating operations
 
-    /** The key of a system table that an operation writes. */
+    /** Returns the system table and key that an operation writes. */
     static DecisionView.TableKey keyOf(Operation operation) {
         return keyOf(AllSystemTables.of(operation), operation);
     }
@@ -106,9 +112,10 @@ final class SystemRules {
     }
 
     /**
-     * Decides an operation.
+     * Validates an operation on a system table.
      *
-     * @param salt its salt, or an empty array
+     * @param number the operation's index in its batch
+     * @param salt the operation's salt, or an empty array
      * @param added the entries that earlier operations of the batch add
      */
     Finding find(Operation operation, int number, byte[] salt, List<Planned> added) throws IOException {
@@ -117,8 +124,8 @@ final class SystemRules {
     }
 
     /**
-     * The entry that an operation would add, whether it is allowed or not. Null if it changes something that does not
-     * exist.
+     * Returns the entry that an operation on a system table would add, without validating it. Returns null if the
+     * operation modifies something that does not exist.
      */
     @Nullable
     Planned entryOf(Operation operation) throws IOException {
@@ -128,7 +135,7 @@ final class SystemRules {
         return value == null ? null : Planned.system(key.table(), key.key(), value);
     }
 
-    // ---- What the system tables ask and change
+    // ---- State that the system tables read and change
 
     DecisionView view() {
         return view;
@@ -139,20 +146,23 @@ final class SystemRules {
         return ledgerId;
     }
 
-    /** The current properties of a table. */
+    /** Returns a table's definition, including changes by accepted batches and by the current batch. */
     TableInfo table(TableName name) {
-        TableInfo info = batch.get(name);
+        TableInfo info = batchTables.get(name);
         if (info == null) {
-            info = accepted.get(name);
+            info = acceptedTables.get(name);
         }
         return info != null ? info : catalog.of(name);
     }
 
     void declare(TableInfo info) {
-        batch = with(batch, info);
+        batchTables = with(batchTables, info);
     }
 
-    /** The holds that stand after the operations of this batch so far, by name. {@link HoldsTable} changes them. */
+    /**
+     * Returns the active legal holds by name, including changes by the current batch. {@link HoldsTable} modifies the
+     * returned map.
+     */
     Map<String, HoldsTable.Entry> holds() throws IOException {
         if (holds == null) {
             holds = HoldsTable.read(view);
@@ -160,17 +170,19 @@ final class SystemRules {
         return holds;
     }
 
-    /** The time of the proposal. */
+    /** Returns the time of the proposal, in microseconds since the epoch. */
     long now() {
         return now;
     }
 
-    /** The time of the block that has an entry, or will have it. */
+    /**
+     * Returns the timestamp, in microseconds since the epoch, of the existing or new block that contains a sequence.
+     */
     long timeOf(long sequence) throws IOException {
         return sequence >= view.firstSequence() ? timestamp : view.timeOf(sequence);
     }
 
-    /** The level of the rules after the operations of this batch so far. */
+    /** Returns the feature version, including a raise by an earlier operation of the current batch. */
     int batchLevel() {
         return batchLevel;
     }
@@ -179,7 +191,9 @@ final class SystemRules {
         batchLevel = newLevel;
     }
 
-    /** The origin of the keys that this batch adds, or null if it adds none. */
+    /**
+     * Returns the origin (ledger name) of the signing keys that the current batch adds, or null if it has added none.
+     */
     @Nullable
     Origin origin() {
         return batchOrigin;

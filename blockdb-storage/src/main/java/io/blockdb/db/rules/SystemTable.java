@@ -8,35 +8,37 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One of BlockDB's own tables: the format of its keys and values, the rules for operations on it, and the checks that
- * verify applies to its entries. A new table is a new subclass, listed in {@link AllSystemTables}.
+ * The definition of a system table: the encoding of its keys and values, the validation of operations on it, and the
+ * checks that {@code verify} applies to its stored entries. To add a system table, write a subclass and list it in
+ * {@link AllSystemTables}.
  *
- * <p>Threading: immutable. The state is in {@link SystemRules} and {@link SystemTableHistory}.
+ * <p>Threading: immutable. The mutable state is in {@link SystemRules} and {@link SystemTableHistory}.
  */
 public abstract class SystemTable {
     abstract TableName name();
 
-    /** The key that an operation writes, or null if the operation belongs to another table. */
+    /** Returns the key that an operation writes in this table, or null if the operation belongs to another table. */
     abstract byte @Nullable [] keyOf(Operation operation);
 
     /**
-     * The value that an operation would write, whether it is allowed or not. Null if it changes something that does not
-     * exist.
+     * Returns the value that an operation would write, without validating it. Returns null if the operation modifies
+     * something that does not exist.
      */
-    abstract byte @Nullable [] valueOf(SystemOperation question) throws IOException;
+    abstract byte @Nullable [] valueOf(SystemOperation op) throws IOException;
 
     /**
-     * Decides an operation.
+     * Validates an operation on this table, and returns whether it adds an entry or repeats an existing one.
      *
-     * @throws io.blockdb.db.RefusedException if the rules refuse it
+     * @throws io.blockdb.db.RefusedException if the operation is rejected
      */
-    abstract Finding decide(SystemOperation question) throws IOException;
+    abstract Finding decide(SystemOperation op) throws IOException;
 
     /**
-     * Checks an entry against the rules as they were when it was written.
+     * Checks, for {@code verify}, that a stored entry obeyed the rules in effect when it was written, and records its
+     * effect in {@code history}.
      *
-     * @param value null if it was erased
-     * @return what is wrong with the entry, or null
+     * @param value the entry's value, or null if it was erased
+     * @return a description of the violation, or null if there is none
      * @throws IOException if the entry cannot be parsed
      */
     public abstract @Nullable String check(

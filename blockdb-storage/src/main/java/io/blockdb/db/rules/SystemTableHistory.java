@@ -20,67 +20,76 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of the system tables at some entry, while verify reads a ledger in order: tables, keys, principals, and the
- * level of the rules.
+ * The state of the system tables that {@code verify} builds up while it reads a ledger in order: table definitions,
+ * signing keys, principals and the feature version. Each system entry is checked against it.
  *
- * <p>Threading: one thread at a time. Memory grows with the number of tables, keys, principals and tokens.
+ * <p>Threading: not thread-safe. Memory grows with the number of tables, keys, principals and tokens.
  */
 public final class SystemTableHistory {
-    /** A key of the ledger. */
+    /** A public signing key of the ledger. {@code active} is false once it is retired. */
     public record Key(VerifierKey key, boolean active) {}
 
-    /** The erasures so far. */
+    /** The entries of {@code _erasures} that {@code verify} has read so far. */
     public interface Erasures {
-        /** Adds an entry of {@code _erasures}. Returns what is wrong with it, or null. */
+        /**
+         * Records an entry of {@code _erasures}. Returns a description of what is wrong with it, or null if it is
+         * valid.
+         */
         @Nullable
         String add(byte[] key, byte[] value, long sequence);
 
         boolean isErased(long sequence);
     }
 
-    /** Whether all earlier blocks were read, so that the state of tables and keys is complete. */
+    /**
+     * Whether all earlier blocks were read, so that this state is complete. If not, checks that depend on earlier
+     * entries are skipped.
+     */
     public final boolean isWhole;
 
     final Erasures erasures;
     final RetentionHistory retention;
     public final TableCatalog catalog = new TableCatalog();
 
-    /** Tables that have entries, without system tables. */
+    /** The user tables that have had an entry so far. */
     public final Set<TableName> used = new HashSet<>();
 
-    /** The ledger's keys by their ids. */
+    /** The ledger's public signing keys, by key id. */
     public final Map<String, Key> keys = new TreeMap<>();
 
     final Map<String, Principal> principals = new HashMap<>();
 
-    /** Names of active principals, with their ids. */
+    /** Maps the name of each active principal to its id. */
     final Map<String, String> principalNames = new HashMap<>();
 
-    /** Tokens, keyed by the principal's id followed by their own. */
+    /** The API tokens, keyed by the concatenation of principal id and token id. */
     final Map<String, ApiToken> tokens = new HashMap<>();
 
-    /** The principals that are groups, by their ids. */
+    /** The single sign-on groups, keyed by the id of the principal that represents each. */
     final Map<String, Group> groups = new HashMap<>();
 
-    /** For each principal, its credentials with their newest sequence. */
+    /**
+     * Maps a principal id and a credential (a token id, {@code /password} or {@code /identity}) to the sequence of that
+     * credential's newest entry.
+     */
     final Map<String, Map<String, Long>> credentials = new HashMap<>();
 
-    /** The entries of the current batch before the current one. */
+    /** The entries that precede the current entry in its batch. */
     public final List<EntryLeaf> batch = new ArrayList<>();
 
-    /** The open parts, by the id of their transaction. */
+    /** The prepared, unresolved parts of cross-shard transactions, by transaction id. */
     final Map<String, OpenPart> parts = new HashMap<>();
 
-    /** The keys of the breaks. */
+    /** The keys in {@code _breaks} seen so far, to detect a recording gap that is stored twice. */
     final Set<String> breaks = new HashSet<>();
 
     boolean hasLayout;
 
-    /** Id of the ledger, as the header of the current block states it. */
+    /** The ledger id in the header of the current block, or null before the first block. */
     @Nullable
     public LedgerId ledgerId;
 
-    /** The origin that all keys must have. */
+    /** The origin (ledger name) of the first signing key, which all later keys must share. Null until a key is seen. */
     @Nullable
     Origin origin;
 
@@ -92,7 +101,7 @@ public final class SystemTableHistory {
         this.erasures = erasures;
     }
 
-    /** The sequences of the entries that have prepared the open parts. */
+    /** Returns the sequences of the head entries of all prepared, unresolved parts of cross-shard transactions. */
     public LongStream openParts() {
         return parts.values().stream().mapToLong(OpenPart::sequence);
     }

@@ -8,10 +8,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The properties of all created tables: the newest entries of {@code _tables}, kept in memory.
+ * The definitions of all created tables: an in-memory copy of the newest entries of {@code _tables}.
  *
- * <p>Threading: written by the committer, read by any thread. A reader looks up one table at a time, so the catalog
- * need not be consistent across tables; {@code View.tables} is.
+ * <p>Threading: written under the commit lock, and read by any thread. A reader looks up one table at a time, so the
+ * catalogue need not be consistent across tables. {@code ReadView.tables} gives a consistent list.
  */
 public final class TableCatalog {
     private static final TableInfo SYSTEM = new TableInfo(SystemTables.FORMAT, TablePolicy.VERSIONED, false, true);
@@ -20,7 +20,7 @@ public final class TableCatalog {
 
     private final Map<TableName, TableInfo> declared = new ConcurrentHashMap<>();
 
-    /** The properties of a table, whether it was created or not. */
+    /** Returns a table's definition. A user table that was never created is write-once and not erasable. */
     public TableInfo of(TableName table) {
         if (table.isSystem()) {
             return table.isWithheld() ? CREDENTIALS : SYSTEM;
@@ -33,12 +33,12 @@ public final class TableCatalog {
         return new TableInfo(table, TablePolicy.WRITE_ONCE, false, false);
     }
 
-    /** The tables that were created; not a copy. */
+    /** Returns the definitions of the created tables by name. This is the live map, not a copy. */
     public Map<TableName, TableInfo> declared() {
         return declared;
     }
 
-    /** Applies an entry of {@code _tables}. */
+    /** Adds or replaces a table's definition, after an entry of {@code _tables}. */
     public void put(TableInfo info) {
         declared.put(info.name(), info);
     }

@@ -15,8 +15,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code _tables}: the tables that were created, keyed by name. The policy of a table never changes. A table that had
- * entries before it was created stays write-once, and so does {@code default}.
+ * The system table {@code _tables}, which stores the definition of each created table, keyed by name. A table's policy
+ * (write-once or versioned) never changes. A table that had entries before it was created stays write-once, and so does
+ * {@code default}.
  */
 public final class TablesTable extends SystemTable {
     @Override
@@ -47,12 +48,12 @@ public final class TablesTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(SystemOperation question) {
-        if (question.operation() instanceof Operation.CreateTable create) {
+    byte[] valueOf(SystemOperation op) {
+        if (op.operation() instanceof Operation.CreateTable create) {
             return value(create.policy(), create.erasable());
         }
-        Operation.AlterTable alter = (Operation.AlterTable) question.operation();
-        return value(question.rules().table(alter.table()).policy(), alter.erasable());
+        Operation.AlterTable alter = (Operation.AlterTable) op.operation();
+        return value(op.rules().table(alter.table()).policy(), alter.erasable());
     }
 
     public static byte[] value(TablePolicy policy, boolean erasable) {
@@ -63,63 +64,63 @@ public final class TablesTable extends SystemTable {
     }
 
     @Override
-    Finding decide(SystemOperation question) throws IOException {
-        return question.operation() instanceof Operation.CreateTable create
-                ? create(question, create)
-                : alter(question, (Operation.AlterTable) question.operation());
+    Finding decide(SystemOperation op) throws IOException {
+        return op.operation() instanceof Operation.CreateTable create
+                ? create(op, create)
+                : alter(op, (Operation.AlterTable) op.operation());
     }
 
-    private Finding create(SystemOperation question, Operation.CreateTable create) throws IOException {
+    private Finding create(SystemOperation op, Operation.CreateTable create) throws IOException {
         TableName name = create.table();
         if (name.isSystem()) {
-            throw question.refuse(
+            throw op.refuse(
                     Reason.INVALID,
                     "table '" + name + "': names that begin with _ are reserved for BlockDB's own tables");
         }
-        TableInfo info = question.rules().table(name);
+        TableInfo info = op.rules().table(name);
         if (info.declared()) {
             if (info.policy() != create.policy()) {
-                throw question.refuse(
+                throw op.refuse(
                         Reason.TABLE_CONFLICT,
                         "table '" + name + "' exists and is " + info.policy()
                                 + "; the policy of a table never changes");
             }
             if (info.erasable() != create.erasable()) {
-                throw question.refuse(
+                throw op.refuse(
                         Reason.TABLE_CONFLICT,
                         "table '" + name + "' exists and is " + (info.erasable() ? "" : "not ")
                                 + "erasable; alter it to change that");
             }
-            return question.exists();
+            return op.exists();
         }
-        boolean inUse = name.equals(TableName.DEFAULT) || question.hasEntries(name);
+        boolean inUse = name.equals(TableName.DEFAULT) || op.hasEntries(name);
         if (inUse && create.policy() != TablePolicy.WRITE_ONCE) {
-            throw question.refuse(
+            throw op.refuse(
                     Reason.TABLE_CONFLICT,
                     "table '" + name + "' "
                             + (name.equals(TableName.DEFAULT) ? "is" : "was written to before it was created, so it is")
                             + " write-once and stays so");
         }
-        question.rules().declare(new TableInfo(name, create.policy(), create.erasable(), true));
-        return question.adds(valueOf(question));
+        op.rules().declare(new TableInfo(name, create.policy(), create.erasable(), true));
+        return op.adds(valueOf(op));
     }
 
-    private Finding alter(SystemOperation question, Operation.AlterTable alter) throws IOException {
+    private Finding alter(SystemOperation op, Operation.AlterTable alter) throws IOException {
         TableName name = alter.table();
-        TableInfo info = question.rules().table(name);
-        question.requireTable(name);
-        if (!alter.erasable() && !RetentionTable.of(question, name).eraseAfter().isZero()) {
-            throw question.refuse(
+        TableInfo info = op.rules().table(name);
+        op.requireTable(name);
+        if (!alter.erasable() && !RetentionTable.of(op, name).eraseAfter().isZero()) {
+            throw op.refuse(
                     Reason.RETENTION_CONFLICT,
                     "table '" + name
                             + "' has an erase-after period, so it must stay erasable; switch that period off first");
         }
         if (info.declared() && info.erasable() == alter.erasable()) {
-            return question.exists();
+            return op.exists();
         }
-        byte[] value = valueOf(question);
-        question.rules().declare(new TableInfo(name, info.policy(), alter.erasable(), true));
-        return question.adds(value);
+        byte[] value = valueOf(op);
+        op.rules().declare(new TableInfo(name, info.policy(), alter.erasable(), true));
+        return op.adds(value);
     }
 
     @Override

@@ -14,14 +14,14 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code _totals}: the {@link Totals} of a table at a past block, each once. The rules never count, so no write waits
- * for that.
+ * The system table {@code _totals}, which stores a table's cumulative entry and key counts ({@link Totals}) up to a
+ * past block, once per table and block. Batch validation never recomputes the counts, so no write waits for that.
  */
 public final class TotalsTable extends SystemTable {
-    /** The first level of the rules that has this table. */
+    /** The lowest feature version that supports {@code _totals}. */
     public static final int LEVEL = 11;
 
-    /** Parses a value. */
+    /** Parses a value of {@code _totals}. */
     public static Totals parse(byte[] value) throws CorruptionException {
         try {
             return Totals.parse(value);
@@ -30,7 +30,7 @@ public final class TotalsTable extends SystemTable {
         }
     }
 
-    /** The table of a key. */
+    /** Returns the table that a key of {@code _totals} names. */
     public static TableName table(byte[] key) throws CorruptionException {
         try {
             return TableName.of(Totals.tableIn(key));
@@ -40,12 +40,12 @@ public final class TotalsTable extends SystemTable {
         }
     }
 
-    /** Why totals do not belong into a ledger, or null. */
-    public static @Nullable String misplaced(Totals totals, StateTable.Place place) {
-        return totals.shard() == place.shard() && totals.shards() == place.shards()
+    /** Returns an error message if the totals name a different shard than the ledger's, and otherwise null. */
+    public static @Nullable String misplaced(Totals totals, StateTable.Place shardPosition) {
+        return totals.shard() == shardPosition.shard() && totals.shards() == shardPosition.shards()
                 ? null
-                : "they name another shard: expected " + place.shard() + " of " + place.shards() + ", found "
-                        + totals.shard() + " of " + totals.shards();
+                : "they name another shard: expected " + shardPosition.shard() + " of " + shardPosition.shards()
+                        + ", found " + totals.shard() + " of " + totals.shards();
     }
 
     @Override
@@ -61,22 +61,23 @@ public final class TotalsTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(SystemOperation question) {
-        return ((Operation.AddTotals) question.operation()).totals().encode();
+    byte[] valueOf(SystemOperation op) {
+        return ((Operation.AddTotals) op.operation()).totals().encode();
     }
 
     @Override
-    Finding decide(SystemOperation question) throws IOException {
-        Operation.AddTotals add = (Operation.AddTotals) question.operation();
-        question.requireLevel(LEVEL, SystemTables.TOTALS.toString());
-        // A shard knows nothing of a table that was not created, and has entries only in other shards.
+    Finding decide(SystemOperation op) throws IOException {
+        Operation.AddTotals add = (Operation.AddTotals) op.operation();
+        op.requireLevel(LEVEL, SystemTables.TOTALS.toString());
+        // Do not require the table to exist. If it was never created and has entries only in other shards, this shard
+        // has no record of it.
         if (add.table().isSystem()) {
-            throw question.refuse(Reason.NO_SUCH_TABLE, "table '" + add.table() + "' is BlockDB's own");
+            throw op.refuse(Reason.NO_SUCH_TABLE, "table '" + add.table() + "' is BlockDB's own");
         }
         long blocks = add.totals().blocks();
-        long height = question.rules().view().height();
+        long height = op.rules().view().height();
         if (blocks <= Totals.NONE.blocks() || blocks > height) {
-            throw question.refuse(
+            throw op.refuse(
                     Reason.TABLE_CONFLICT,
                     "the totals of table '" + add.table() + "' are refused: expected 2 to " + height + " blocks, found "
                             + blocks);
@@ -84,16 +85,19 @@ public final class TotalsTable extends SystemTable {
         String misplaced = misplaced(
                 add.totals(),
                 StateTable.Place.of(
-                        question.value(SystemTables.SHARDS, ShardsTable.key()),
-                        question.rules().ledgerId()));
+                        op.value(SystemTables.SHARDS, ShardsTable.key()),
+                        op.rules().ledgerId()));
         if (misplaced != null) {
-            throw question.refuse(
+            throw op.refuse(
                     Reason.TABLE_CONFLICT, "the totals of table '" + add.table() + "' are refused: " + misplaced);
         }
-        return question.current() == null ? question.adds(valueOf(question)) : question.exists();
+        return op.current() == null ? op.adds(valueOf(op)) : op.exists();
     }
 
-    /** The numbers are checked where they are counted again. */
+    /**
+     * Checks the format and placement of an entry of {@code _totals}. {@code TotalsAudit} checks the counts by
+     * recomputing them.
+     */
     @Override
     public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, SystemTableHistory history)
             throws IOException {

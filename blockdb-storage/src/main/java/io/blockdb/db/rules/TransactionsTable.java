@@ -17,9 +17,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** {@code _tx}: how transactions with an id have ended. Each has one entry, which is final. */
+/**
+ * The system table {@code _tx}, which stores the outcome of each transaction that has an id. A transaction has at most
+ * one entry, which is final.
+ */
 public final class TransactionsTable extends SystemTable {
-    /** The first level of the rules that has this table. */
+    /** The lowest feature version that supports {@code _tx}. */
     public static final int LEVEL = 2;
 
     private static final String COMMITTED = "committed";
@@ -27,7 +30,7 @@ public final class TransactionsTable extends SystemTable {
     private static final String DONE = "done";
 
     /**
-     * A parsed entry.
+     * The outcome of a transaction, parsed from a value of {@code _tx}.
      *
      * @param reason why the transaction was aborted; empty if it was committed
      */
@@ -38,7 +41,10 @@ public final class TransactionsTable extends SystemTable {
         return SystemTables.TRANSACTIONS;
     }
 
-    /** Parses the value of an entry. */
+    /**
+     * Parses a value of {@code _tx}. The outcome {@code done}, which a participant records when it applies its part,
+     * counts as committed.
+     */
     public static Entry parse(byte[] value) throws CorruptionException {
         Map<String, String> fields = SystemTables.parse(value);
         String outcome = fields.get("outcome");
@@ -52,7 +58,7 @@ public final class TransactionsTable extends SystemTable {
         return new Entry(!ABORTED.equals(outcome), fields.getOrDefault("reason", ""));
     }
 
-    /** The key of a transaction. */
+    /** Returns the key under which {@code _tx} stores the outcome of a transaction id. */
     public static byte[] key(String transaction) {
         return transaction.getBytes(StandardCharsets.US_ASCII);
     }
@@ -63,8 +69,8 @@ public final class TransactionsTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(SystemOperation question) {
-        return value((Operation.EndTransaction) question.operation());
+    byte[] valueOf(SystemOperation op) {
+        return value((Operation.EndTransaction) op.operation());
     }
 
     static byte[] value(Operation.EndTransaction end) {
@@ -77,21 +83,21 @@ public final class TransactionsTable extends SystemTable {
     }
 
     @Override
-    Finding decide(SystemOperation question) throws IOException {
-        if (question.rules().batchLevel() < LEVEL) {
-            throw question.refuse(
+    Finding decide(SystemOperation op) throws IOException {
+        if (op.rules().batchLevel() < LEVEL) {
+            throw op.refuse(
                     Reason.LEVEL_CONFLICT,
                     "outcomes of transactions need level " + LEVEL + " of the rules, which is "
-                            + question.rules().batchLevel());
+                            + op.rules().batchLevel());
         }
-        DecisionView.CurrentEntry current = question.current();
+        DecisionView.CurrentEntry current = op.current();
         if (current != null) {
-            String id = ((Operation.EndTransaction) question.operation()).transaction();
-            throw question.refuse(
+            String id = ((Operation.EndTransaction) op.operation()).transaction();
+            throw op.refuse(
                     Reason.TRANSACTION_ENDED,
                     "transaction " + id + " has already ended: see _tx, sequence " + current.sequence());
         }
-        return question.adds(valueOf(question));
+        return op.adds(valueOf(op));
     }
 
     @Override
@@ -107,9 +113,9 @@ public final class TransactionsTable extends SystemTable {
         }
         DoneRecord done = DoneRecord.parse(value);
         if (part != null) {
-            boolean fits = done != null
+            boolean matchesPart = done != null
                     && done.equals(new DoneRecord(part.home(), done.decision(), part.sequence(), part.entries()));
-            return fits
+            return matchesPart
                     ? checkBatch(id, part.entries(), part.digest(), history)
                     : "transaction " + id + " does not end the part that it has prepared";
         }

@@ -23,23 +23,32 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rule of unique indexes (LEDGER.md). It judges the state after a whole batch, so two keys can swap their values.
- * Of the earlier puts with a claim, only the newest one can still hold it, so a claim costs one look-up.
+ * Enforces unique indexes, as specified in LEDGER.md. A put <i>claims</i> each combination of its values in the indexed
+ * fields. Uniqueness is checked on the state after the whole batch, so two keys can swap their values. Of the earlier
+ * puts with a claim, only the newest can still hold it, so checking a claim costs one look-up.
  *
- * <p>Threading: the committer only. One object serves one proposal.
+ * <p>Threading: confined to the thread that holds the commit lock. Each instance serves one proposal.
  */
 final class UniqueRule {
     private final DecisionView view;
     private final UniqueIndexes stored;
     private final long now;
 
-    /** The unique indexes of the tables whose declarations were changed by accepted batches. */
+    /**
+     * The current unique indexes of each table whose index definitions were changed by this proposal's accepted
+     * batches.
+     */
     private final Map<TableName, List<UniqueIndex>> declared = new HashMap<>();
 
-    /** The puts of accepted batches for each claim, oldest first. */
+    /**
+     * For each claim (key in a unique index), the puts of this proposal's accepted batches that have it, oldest first.
+     */
     private final Map<Claim, List<Claimant>> accepted = new HashMap<>();
 
-    /** A claim in the index with this sequence. Comparable, so that equal hashes cannot make a map slow. */
+    /**
+     * A key in the unique index that was created at sequence {@code index}. It is comparable, so that hash collisions
+     * cannot make a {@link HashMap} slow.
+     */
     private record Claim(long index, ByteBuffer bytes) implements Comparable<Claim> {
         @Override
         public int compareTo(Claim other) {
@@ -47,7 +56,11 @@ final class UniqueRule {
         }
     }
 
-    /** @param now the time of the proposal */
+    /**
+     * Creates the uniqueness check for one proposal.
+     *
+     * @param now the time of the proposal, in microseconds since the epoch, which determines what has expired
+     */
     UniqueRule(DecisionView view, UniqueIndexes stored, long now) {
         this.view = view;
         this.stored = stored;
@@ -55,10 +68,11 @@ final class UniqueRule {
     }
 
     /**
-     * Accepts a batch that all other rules have accepted. Later batches see its claims.
+     * Checks a batch against the unique indexes, and records its claims for later batches. Call it only after all other
+     * checks have passed.
      *
-     * @param entries what its operations add, in their order
-     * @throws RefusedException if it breaks the rule; nothing was changed
+     * @param entries the entries that the batch adds, in the order of its operations
+     * @throws RefusedException if the batch violates a unique index; nothing was changed
      */
     void accept(List<Planned> entries) throws IOException {
         Check check = new Check(entries);
@@ -68,14 +82,14 @@ final class UniqueRule {
                 accepted.computeIfAbsent(claim, unused -> new ArrayList<>(1)).add(put));
     }
 
-    /** Checks one batch. */
+    /** The uniqueness check of one batch. It keeps its changes to itself until the batch is accepted. */
     private final class Check {
         private final List<Planned> entries;
         private final long first = view.nextSequence();
         private final Map<TableName, List<UniqueIndex>> changed = new HashMap<>();
         private final Map<Claim, Claimant> claimed = new HashMap<>();
 
-        /** The keys that the batch writes; filled when it is first needed. */
+        /** The keys that the batch writes. Filled on first use. */
         private final Set<DecisionView.TableKey> written = new HashSet<>();
 
         private int claims;
@@ -91,17 +105,17 @@ final class UniqueRule {
                     declare(IndexesTable.parse(entry.key(), entry.value()), first + i);
                 }
             }
-            List<Integer> refused = new ArrayList<>(0);
+            List<Integer> violations = new ArrayList<>(0);
             String message = null;
             for (int i = 0; i < entries.size(); i++) {
                 String problem = claim(i);
                 if (problem != null) {
-                    refused.add(i);
+                    violations.add(i);
                     message = message == null ? problem : message;
                 }
             }
             if (message != null) {
-                throw new RefusedException(Reason.DUPLICATE_VALUE, refused, message);
+                throw new RefusedException(Reason.DUPLICATE_VALUE, violations, message);
             }
         }
 
@@ -119,7 +133,10 @@ final class UniqueRule {
             return indexes != null ? indexes : stored.of(table);
         }
 
-        /** Takes all claims of an operation and returns null, or takes none and says why. */
+        /**
+         * Reserves all unique index keys (claims) of the batch's entry with the given index, and returns null. If one
+         * is already held, reserves none and returns the error message.
+         */
         private @Nullable String claim(int number) throws IOException {
             Planned entry = entries.get(number);
             List<UniqueIndex> indexes = indexesOf(entry.table());
@@ -151,7 +168,7 @@ final class UniqueRule {
                         Reason.INVALID,
                         List.of(number),
                         "key " + KeyText.of(entry.key()) + " has more than " + UniqueClaims.COUNT_MAX
-                                + " different values for " + named(index) + "; use shorter arrays");
+                                + " different values for " + describe(index) + "; use shorter arrays");
             }
             claims += found.size();
             if (claims > UniqueClaims.BATCH_MAX) {
@@ -164,7 +181,10 @@ final class UniqueRule {
             return found;
         }
 
-        /** The put of an earlier batch that holds a claim after this batch, or null. */
+        /**
+         * Returns the put of an earlier batch that would still hold a claim after this batch, or null if the claim is
+         * free.
+         */
         private @Nullable Claimant earlierHolder(UniqueIndex index, Claim claim, byte[] bytes) throws IOException {
             Claimant put = newestNotErased(index, claim, bytes);
             TableName table = index.entry().table();
@@ -175,7 +195,10 @@ final class UniqueRule {
             return current != null && current.sequence() == put.sequence() && !current.hides(now) ? put : null;
         }
 
-        /** Members remove erased values from their indexes at different times, so these never count. */
+        /**
+         * Returns the newest put of an earlier batch that has a claim and is not erased, or null. Erased puts must
+         * never count, because members remove them from their indexes at different times.
+         */
         private @Nullable Claimant newestNotErased(UniqueIndex index, Claim claim, byte[] bytes) throws IOException {
             List<Claimant> planned = accepted.getOrDefault(claim, List.of());
             for (int i = planned.size() - 1; i >= 0; i--) {
@@ -202,23 +225,28 @@ final class UniqueRule {
             return written.contains(new DecisionView.TableKey(table, key));
         }
 
-        /** Names no stored key, because the writer may not be allowed to read, and no value, which may be erased. */
+        /**
+         * Returns the error message for a uniqueness violation. It reveals no stored key, because the writer may lack
+         * read permission, and no value, because values may be erased later.
+         */
         private String duplicate(UniqueIndex index, Planned entry, Claimant holder) {
             String other = holder.sequence() < first
                     ? "the entry with sequence " + holder.sequence()
                     : "key " + KeyText.of(holder.key()) + " of the same batch";
             return "key " + KeyText.of(entry.key()) + " has the same "
-                    + index.entry().fields() + " as " + other + ", which " + named(index)
+                    + index.entry().fields() + " as " + other + ", which " + describe(index)
                     + " forbids; choose another value";
         }
     }
 
-    /** A claim can have 500 bytes. Its hash stands for it in memory. */
+    /**
+     * Returns a short claim as it is, and otherwise its hash. This saves memory, because a claim can have 500 bytes.
+     */
     private static byte[] shortened(byte[] claim) {
         return claim.length < Hash.LENGTH ? claim : MerkleTree.leafHash(claim).toBytes();
     }
 
-    private static String named(UniqueIndex index) {
+    private static String describe(UniqueIndex index) {
         return "unique index '" + index.entry().name() + "' of table '"
                 + index.entry().table() + "'";
     }

@@ -22,14 +22,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A block from another engine that passed all checks: it follows the head, its root matches its entries, every entry
- * obeys the rules of LEDGER.md for entries and tables, and every value that is present matches its entry. Its system
- * entries were parsed, so none of them can turn out to be unreadable after the block is appended.
+ * A block from another database or replica that has passed all checks for being appended. It extends the ledger's head,
+ * its Merkle root matches its entries, each entry obeys the rules of LEDGER.md for entries and tables, and each value
+ * that is present matches its entry. Its entries in {@code _tables}, {@code _principals} and {@code _format} were
+ * parsed, so they cannot turn out to be unreadable after the append.
  *
- * <p>Not checked: whether apply would have accepted the entries. That requires all earlier blocks; {@code verify} does
- * it.
+ * <p>It is not checked that batch validation would have accepted the entries. That needs all earlier blocks, and is
+ * left to {@code verify}.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 public final class VerifiedBlock {
     private final LedgerBlock block;
@@ -51,12 +52,13 @@ public final class VerifiedBlock {
     }
 
     /**
-     * Checks a block.
+     * Checks that a block can be appended to a ledger, and returns it as verified.
      *
-     * @param before the end of the previous block
-     * @param ledgerId id of the ledger, or null if it has no block
-     * @param catalog the tables before the block
-     * @param level the level of the rules before the block
+     * @param before the end of the ledger's last block
+     * @param ledgerId the id of the ledger, or null if it has no block
+     * @param catalog the table definitions before the block
+     * @param level the feature version before the block
+     * @throws CorruptionException if a check fails
      */
     public static VerifiedBlock of(
             LedgerBlock block, LedgerPoint before, @Nullable LedgerId ledgerId, TableCatalog catalog, int level)
@@ -138,22 +140,22 @@ public final class VerifiedBlock {
         return block.position();
     }
 
-    /** The entries to append. */
+    /** Returns the block's entries, ready to be appended. */
     public List<BlockEntry> entries() {
         return entries;
     }
 
-    /** The parsed leaf data of an entry. */
+    /** Returns the parsed leaf data of the entry with the given index in the block. */
     public EntryLeaf leaf(int number) {
         return leaves.get(number);
     }
 
-    /** The tables that the block creates or changes, as they are after it. */
+    /** Returns the new definitions of the tables that the block creates or alters. */
     public Collection<TableInfo> tablesChanged() {
         return tablesChanged.values();
     }
 
-    /** The level of the rules after the block. */
+    /** Returns the ledger's feature version after the block. */
     public int level() {
         return level;
     }

@@ -11,36 +11,45 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the header data of blocks by height or by sequence, and caches it. Parsing a block of a thousand entries takes
- * about ten times as long as finding the entry. A block with one author is one item of the cache, however large it is.
- * Any other block has an item for each run of 32 sequences, or of one author if it is packed.
+ * Looks up and caches block headers, by height or by sequence, and the authors of entries. This matters because parsing
+ * a block of a thousand entries takes about ten times as long as finding one entry.
  *
- * <p>Threading: any thread. A published block never changes.
+ * <p>Look-ups by sequence cache <i>runs</i> of consecutive sequences. A block with a single author is one run, however
+ * large it is. Any other block has a run for every 32 sequences or, in a compressed segment, for each stretch with the
+ * same author.
+ *
+ * <p>Threading: thread-safe. A published block never changes.
  */
 public final class BlockInfoCache implements BlockSummaries {
     private static final int BLOCKS_MAX = 1 << 13;
     private static final long RUNS_MAX = 1 << 14;
 
-    /** The heap of a {@link BlockInfo} with its hashes. */
+    /** The estimated heap size of a {@link BlockInfo} with its hashes, in bytes. */
     private static final int BLOCK_BYTES = 160;
 
-    /** The heap of a {@link Run} with its block, besides the characters of its author. */
+    /**
+     * The estimated heap size of a {@link Run} with its {@link BlockInfo}, in bytes, excluding the characters of the
+     * author.
+     */
     private static final int RUN_BYTES = BLOCK_BYTES + 80;
 
-    /** Base-2 logarithm of the number of sequences in a run, if the block has several authors. */
+    /** The base-2 logarithm of the number of sequences per cached run, in a block with several authors. */
     private static final int RUN_BITS = 5;
 
     private final LedgerState state;
 
     private final Cache<Long, BlockInfo> byHeight;
 
-    /** By first sequence. Runs overlap only if their segment was packed in between, and then both are right. */
+    /**
+     * The cached runs, by first sequence. Two runs overlap only if their segment was compressed between the look-ups,
+     * and then both are correct.
+     */
     private final SortedCache<Run> runs;
 
     /**
-     * The sequences of a block from {@code first} up to, but not including, {@code end}.
+     * A range of sequences within one block, from {@code first} (inclusive) to {@code end} (exclusive).
      *
-     * @param author null if they have several
+     * @param author the author of all those entries, or null if they have several
      */
     private record Run(
             BlockInfo block, long first, long end, @Nullable String author) {}
@@ -51,7 +60,11 @@ public final class BlockInfoCache implements BlockSummaries {
         this.runs = state.ledger().caches().newSortedCache(RUNS_MAX * (RUN_BYTES + Cache.ENTRY_BYTES));
     }
 
-    /** As {@code BlockDb.block}. */
+    /**
+     * Returns the header data of the published block with the given height.
+     *
+     * @throws IllegalArgumentException if there is no such block
+     */
     public BlockInfo at(long height) throws IOException {
         long blocks = state.published().blocks();
         if (height >= blocks) {
@@ -69,12 +82,20 @@ public final class BlockInfoCache implements BlockSummaries {
         return block;
     }
 
-    /** As {@code BlockDb.blockOf}. */
+    /**
+     * Returns the header data of the published block that contains a sequence.
+     *
+     * @throws IllegalArgumentException if there is no such entry
+     */
     public BlockInfo of(long sequence) throws IOException {
         return run(sequence).block;
     }
 
-    /** As {@code BlockDb.authorOf}. */
+    /**
+     * Returns the author of the published entry with the given sequence.
+     *
+     * @throws IllegalArgumentException if there is no such entry
+     */
     public String author(long sequence) throws IOException {
         String author = run(sequence).author;
         return author != null ? author : author(state.ledger().bodyOfSequence(sequence), sequence);
@@ -96,18 +117,21 @@ public final class BlockInfoCache implements BlockSummaries {
         Run run = runWithoutBody(sequence);
         if (run == null) {
             run = read(state.ledger().bodyOfSequence(sequence), sequence);
-            keep(run);
+            cache(run);
         }
         return run;
     }
 
-    /** The run from the cache, or from the outline in a packed segment; null if neither has it. */
+    /**
+     * Returns the run that contains a sequence without reading its block: from the cache, or from the block's outline
+     * in a compressed segment. Returns null if neither has it.
+     */
     private @Nullable Run runWithoutBody(long sequence) throws IOException {
         Run run = cached(sequence);
         BlockOutline outline = run != null ? null : state.ledger().packed().outline(sequence);
         if (outline != null) {
             run = read(outline, sequence);
-            keep(run);
+            cache(run);
         }
         return run;
     }
@@ -126,11 +150,11 @@ public final class BlockInfoCache implements BlockSummaries {
     @Override
     public void remember(LedgerBlock block, long sequence) throws IOException {
         if (sequence < state.entries() && cached(sequence) == null) {
-            keep(read(block, sequence));
+            cache(read(block, sequence));
         }
     }
 
-    private void keep(Run run) {
+    private void cache(Run run) {
         runs.put(run.first, run, RUN_BYTES + (run.author == null ? 0L : run.author.length()));
     }
 

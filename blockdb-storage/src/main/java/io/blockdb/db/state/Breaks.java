@@ -22,10 +22,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The breaks of an open ledger: its entries in {@code _breaks}, and those that wait in the {@link BreaksFile}. Both
- * count alike. A break leaves the file only when its entry is synced, so a crash loses none.
+ * The recording gaps ("breaks") of an open ledger: the entries of {@code _breaks}, and the pending gaps in the
+ * {@link BreaksFile}. Pending gaps have the same effect as written ones. A gap is removed from the file only after its
+ * entry is synced, so a crash loses none.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class Breaks {
 
@@ -36,30 +37,41 @@ public final class Breaks {
     private final Path root;
     private final boolean readOnly;
 
-    /** What the file has, or has had while the database is read-only. Changed under the lock of this object. */
+    /**
+     * The recording gaps in the {@link BreaksFile}. In a read-only database, this also keeps those that the writer has
+     * since removed from it. Modified under this object's monitor.
+     */
     private volatile List<Break> stored;
 
     private volatile Written written = new Written(0, List.of());
 
-    /** Null unless a server has the ledger open. */
+    /** Reports the server's authentication mode. Null unless a server has the ledger open. */
     private volatile @Nullable Access access;
 
     private volatile boolean hasPrincipals;
 
-    /** The ledger had no principals when it had this many entries. */
+    /** The entry count up to which {@code _principals} has been checked for a first entry. */
     private volatile long entriesWithoutPrincipals;
 
-    /** How a server takes writes now. */
+    /** Reports whether a server currently accepts unauthenticated writes. */
     @FunctionalInterface
     public interface Access {
-        /** As {@link Breaks#accessOf} of the ledger with the principals; null while that is not known. */
+        /**
+         * Returns the server's current authentication mode, which is {@link Breaks#accessOf} for the ledger that stores
+         * the principals. Returns null while the mode is unknown.
+         */
         Break.@Nullable Kind now() throws IOException;
     }
 
-    /** The breaks among the first entries of the ledger. */
+    /** A cached read of {@code _breaks}: all recording gaps among the first {@code entries} entries of the ledger. */
     private record Written(long entries, List<Break> all) {}
 
-    /** @param stored read before the ledger was opened, because another process may be moving them into it */
+    /**
+     * Creates the set of recording gaps of a ledger that has just been opened.
+     *
+     * @param stored the content of the {@link BreaksFile}. It must be read before the ledger is opened, because another
+     *     process may be moving gaps from the file into the ledger
+     */
     public Breaks(
             LedgerState state,
             ReadViewFactory views,
@@ -76,30 +88,37 @@ public final class Breaks {
         this.stored = stored;
     }
 
-    /** The written breaks in the order of their keys, and then those that wait. */
+    /** Returns all recording gaps: those in the ledger in key order, followed by the pending ones. */
     public List<Break> all() throws IOException {
-        List<Break> ofFile = stored(); // First, because a break moves from there into the ledger.
-        return ofFile.isEmpty() ? written() : union(written(), ofFile);
+        List<Break> fromFile = stored(); // Read the file first, because gaps move from it into the ledger.
+        return fromFile.isEmpty() ? written() : union(written(), fromFile);
     }
 
-    /** The breaks that are no entries yet, oldest first. */
+    /** Returns the pending recording gaps, which are not in the ledger yet, oldest first. */
     public List<Break> waiting() throws IOException {
-        List<Break> ofFile = stored();
-        return ofFile.isEmpty() ? ofFile : without(ofFile, written());
+        List<Break> fromFile = stored();
+        return fromFile.isEmpty() ? fromFile : without(fromFile, written());
     }
 
-    /** Whether a writer has nothing to do about breaks. It reads no file. */
+    /**
+     * Returns whether a write can ignore recording gaps: none is pending, and no server's authentication mode is being
+     * watched. This does no I/O.
+     */
     public boolean isSettled() {
         return stored.isEmpty() && access == null;
     }
 
-    /** From now on, records when writes begin and cease to come without authentication. */
+    /**
+     * Makes {@link #checkAccess} record a gap whenever the given server starts or stops accepting unauthenticated
+     * writes.
+     */
     public void watch(Access server) {
         access = server;
     }
 
     /**
-     * The kind of break that describes a server with this setting. Null if there is nobody whom it could authenticate.
+     * Returns {@code AUTHENTICATED} for a server that requires authentication, and {@code UNAUTHENTICATED} for one that
+     * does not although the ledger has principals. Returns null if it does not and there are no principals.
      */
     public Break.@Nullable Kind accessOf(boolean authenticates) throws IOException {
         if (authenticates) {
@@ -115,7 +134,10 @@ public final class Breaks {
         return hasPrincipals ? Break.Kind.UNAUTHENTICATED : null;
     }
 
-    /** A client is about to write. Adds a break if the server's authentication is not what was last recorded. */
+    /**
+     * Adds a pending recording gap if the server's authentication mode differs from the last recorded one. It is called
+     * before a client's write.
+     */
     public void checkAccess() throws IOException {
         Access server = access;
         Break.Kind now = server == null ? null : server.now();
@@ -133,7 +155,7 @@ public final class Breaks {
                 .orElse(Break.Kind.AUTHENTICATED);
     }
 
-    /** The losses after which no admin has resumed the background erasure. */
+    /** Returns the possible data losses, such as restores, after which no admin has resumed age-based erasure yet. */
     public List<Break> unresumed() throws IOException {
         List<Break> all = all();
         Set<String> resumed = all.stream()
@@ -145,7 +167,10 @@ public final class Breaks {
                 .toList();
     }
 
-    /** Why the background erasure waits for an admin, and what to do; null if it does not. */
+    /**
+     * Returns a message that explains why age-based erasure is paused until an admin resumes it, or null if it is not
+     * paused.
+     */
     public @Nullable String whyErasureWaits() throws IOException {
         return unresumed().stream()
                 .min(Comparator.comparingLong(Break::blocks))
@@ -153,29 +178,32 @@ public final class Breaks {
                 .orElse(null);
     }
 
-    /** Whether this ledger has had no write since it was restored from the backup of a cluster. */
+    /** Returns whether this ledger was restored from the backup of a cluster, and has not been written to since. */
     public boolean isRestoredFromCluster() throws IOException {
         return waiting().stream().anyMatch(each -> each.kind() == Break.Kind.RESTORED)
                 && (state.index().hasEntries(SystemTables.SHARDS)
                         || environment.fileSystem().exists(root.resolve(MemberList.FILE_NAME)));
     }
 
-    /** Stores durably those of some breaks that are new. They wait for the next write. */
+    /**
+     * Durably stores those of the given recording gaps that are new. They stay pending until the next write adds them
+     * to the ledger.
+     */
     public synchronized void add(List<Break> breaks) throws IOException {
         store(union(stored, without(breaks, written())));
     }
 
-    /** Deletes waiting breaks that have turned out to be none. */
+    /** Removes the pending recording gaps that match a predicate, because they have turned out not to be gaps. */
     public synchronized void discard(Predicate<Break> which) throws IOException {
         store(stored.stream().filter(which.negate()).toList());
     }
 
-    /** Takes the breaks that have become entries out of the file. */
+    /** Removes the recording gaps that are now in the ledger from the {@link BreaksFile}, after syncing the ledger. */
     public synchronized void settle() throws IOException {
-        List<Break> left = waiting();
-        if (left.size() < stored.size()) {
+        List<Break> stillPending = waiting();
+        if (stillPending.size() < stored.size()) {
             state.sync();
-            store(left);
+            store(stillPending);
         }
     }
 
@@ -196,15 +224,15 @@ public final class Breaks {
         return stored;
     }
 
-    /** The breaks that are entries. Reads the table again only if it may have changed. */
+    /** Returns the recording gaps that are in the ledger. {@code _breaks} is reread only if it may have changed. */
     public List<Break> written() throws IOException {
         if (state.level() < BreaksTable.LEVEL) {
             return List.of();
         }
-        Written known = written;
+        Written cached = written;
         long entries = state.entries();
-        List<Break> all = known.all;
-        if (state.scanner().next(SystemTables.BREAKS, known.entries) < entries) {
+        List<Break> all = cached.all;
+        if (state.scanner().next(SystemTables.BREAKS, cached.entries) < entries) {
             all = new ArrayList<>();
             try (KeyCursor cursor = views.now().cursor(SystemTables.BREAKS, KeyRange.all())) {
                 while (cursor.next()) {

@@ -17,31 +17,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Computes {@link DiskUse}. The share of the values takes longer than reading file sizes, so it is kept until the
- * ledger has grown by a sixteenth. The rate of growth is kept for ten minutes.
+ * Computes {@link DiskUse}. Measuring the fraction of the ledger that values occupy is slower than reading file sizes,
+ * so it is cached until the ledger has grown by a sixteenth. The growth rate is cached for ten minutes.
  *
- * <p>The rate is the median of the eighths of a period. So an import or a load test, which fills few of them, is no
- * rate.
+ * <p>The growth rate is the median over eight equal slices of a period. An import or a load test fills only a few
+ * slices, and so does not distort it.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class DiskUseReader {
     private static final Logger LOG = LoggerFactory.getLogger(DiskUseReader.class);
     private static final long MICROS_PER_DAY = 24L * 60 * 60 * 1_000_000;
 
     /**
-     * Growth is measured over each of these numbers of days, since many databases are filled once a day. The higher
-     * rate counts.
+     * The periods, in days, over which growth is measured. The higher rate is used. The longer period is needed because
+     * many databases are filled once a day.
      */
     private static final int[] DAYS = {1, 8};
 
-    /** The sizes of more files than this are kept for a while, because each check of health asks for them. */
+    /**
+     * The number of files above which directory sizes are cached for {@link #SIZES_KEPT_MICROS}, because every health
+     * check requests them.
+     */
     private static final int FEW_FILES = 500;
 
     private static final long SIZES_KEPT_MICROS = 10L * 1_000_000;
 
-    /** These have figures of their own, and so has each shard. */
-    private static final Set<String> COUNTED_APART = Set.of("ledger", "index", "tree", "quarantine", "shards");
+    /**
+     * The subdirectories that are excluded from the size of the remaining files, because each is measured separately.
+     */
+    private static final Set<String> MEASURED_SEPARATELY = Set.of("ledger", "index", "tree", "quarantine", "shards");
 
     private static final int SLICES = 8;
     private static final long GROWTH_KEPT_MICROS = 10L * 60 * 1_000_000;
@@ -55,21 +60,26 @@ final class DiskUseReader {
     @GuardedBy("this")
     private @Nullable Growth growth;
 
-    private volatile @Nullable Sizes keptSizes;
+    private volatile @Nullable Sizes cachedSizes;
 
-    /** @param rest keys, anchors and the Raft log, which do not grow with the ledger */
+    /**
+     * The sizes of the data directory's contents other than the ledger.
+     *
+     * @param measuredAt when they were measured, in microseconds since the epoch
+     * @param rest the keys, anchors and Raft log, which do not grow with the ledger
+     */
     private record Sizes(
             long measuredAt, DirectorySize index, DirectorySize tree, DirectorySize quarantine, DirectorySize rest) {}
 
     /**
      * The rate at which the ledger grows.
      *
-     * @param measuredAt in microseconds since the Unix epoch, as {@code since}
-     * @param since begin of the period; 0 if no rate is known
+     * @param measuredAt when it was measured, in microseconds since the Unix epoch
+     * @param since the start of the measured period, in the same unit; 0 if no rate is known
      */
     private record Growth(long measuredAt, long since, double bytesPerDay) {}
 
-    /** The share of the values, and the size that the ledger had when it was computed. */
+    /** The fraction of the ledger's bytes that values occupy, and the ledger's size when that was computed. */
     private record ValueShare(long ledgerBytes, double share) {}
 
     DiskUseReader(DataDirectory directory, FileSystem fileSystem, LedgerState state) {
@@ -78,31 +88,35 @@ final class DiskUseReader {
         this.state = state;
     }
 
-    /** @param nowMicros in microseconds since the Unix epoch */
+    /**
+     * Returns the current disk usage and growth rate.
+     *
+     * @param nowMicros the current time, in microseconds since the Unix epoch
+     */
     DiskUse read(long nowMicros) throws IOException {
-        LedgerFileStats survey = state.ledger().fileStats();
-        long ledger = survey.bytes();
+        LedgerFileStats fileStats = state.ledger().fileStats();
+        long ledger = fileStats.bytes();
         Sizes now = sizes(nowMicros);
         long growing = now.index().bytes() + now.tree().bytes();
         long values = -1;
         long since = 0;
         long perDay = 0;
         try {
-            values = Math.round(ledger * valueShare(survey, ledger));
-            Growth steady = growth(survey, nowMicros);
+            values = Math.round(ledger * valueShare(fileStats, ledger));
+            Growth steady = growth(fileStats, nowMicros);
             since = steady.since();
-            long settled = survey.settledBytes(ledger);
+            long settled = fileStats.settledBytes(ledger);
             perDay = Math.round(steady.bytesPerDay() * (settled + growing) / Math.max(1, settled));
         } catch (CorruptionException e) {
-            // The other figures of a damaged ledger are still useful. Reads that need the damaged part report it, and
-            // so does verify.
+            // The other figures are still useful for a corrupt ledger. The corruption is reported by verify, and by
+            // reads that need the affected blocks.
             LOG.debug("the growth of the ledger is unknown: {}", e.toString());
         }
         Volumes volumes = Volumes.of(fileSystem, directory.root());
         long writable = state.writableBytes();
         if (writable > 0 && volumes.areTwo()) {
-            long kept = volumes.fullest().usable() - writable;
-            writable = volumes.growthLeft(ledger, growing, kept);
+            long reservedBytes = volumes.fullest().usable() - writable;
+            writable = volumes.growthLeft(ledger, growing, reservedBytes);
         }
         return new DiskUse(
                 ledger,
@@ -116,26 +130,29 @@ final class DiskUseReader {
                 perDay);
     }
 
-    private synchronized Growth growth(LedgerFileStats survey, long nowMicros) throws IOException {
-        Growth known = growth;
-        if (known == null || Math.abs(nowMicros - known.measuredAt()) >= GROWTH_KEPT_MICROS) {
-            known = measureGrowth(survey, nowMicros);
-            growth = known;
+    private synchronized Growth growth(LedgerFileStats fileStats, long nowMicros) throws IOException {
+        Growth cached = growth;
+        if (cached == null || Math.abs(nowMicros - cached.measuredAt()) >= GROWTH_KEPT_MICROS) {
+            cached = measureGrowth(fileStats, nowMicros);
+            growth = cached;
         }
-        return known;
+        return cached;
     }
 
-    /** No rate is known while the ledger is younger than a day, or if it was written to only in a few bursts. */
-    private static Growth measureGrowth(LedgerFileStats survey, long nowMicros) throws IOException {
+    /**
+     * Measures the ledger's growth rate. The rate is 0, meaning unknown, if the ledger is less than a day old or was
+     * written to only in a few bursts.
+     */
+    private static Growth measureGrowth(LedgerFileStats fileStats, long nowMicros) throws IOException {
         Growth highest = new Growth(nowMicros, 0, 0);
-        long begun = survey.begunAt();
+        long begun = fileStats.begunAt();
         if (begun > nowMicros - MICROS_PER_DAY) {
             return highest;
         }
         for (int days : DAYS) {
             long since = Math.max(begun, nowMicros - days * MICROS_PER_DAY);
             long slice = (nowMicros - since) / SLICES;
-            long[] bytes = survey.bytesBetween(LongStream.rangeClosed(0, SLICES)
+            long[] bytes = fileStats.bytesBetween(LongStream.rangeClosed(0, SLICES)
                     .map(i -> since + i * slice)
                     .toArray());
             Arrays.sort(bytes);
@@ -147,26 +164,26 @@ final class DiskUseReader {
         return highest;
     }
 
-    private double valueShare(LedgerFileStats survey, long ledgerBytes) throws IOException {
-        ValueShare known = share;
-        if (known.ledgerBytes() == 0 || ledgerBytes - known.ledgerBytes() > known.ledgerBytes() / 16) {
-            known = new ValueShare(ledgerBytes, survey.valueShare());
-            share = known;
+    private double valueShare(LedgerFileStats fileStats, long ledgerBytes) throws IOException {
+        ValueShare cached = share;
+        if (cached.ledgerBytes() == 0 || ledgerBytes - cached.ledgerBytes() > cached.ledgerBytes() / 16) {
+            cached = new ValueShare(ledgerBytes, fileStats.valueShare());
+            share = cached;
         }
-        return known.share();
+        return cached.share();
     }
 
     private Sizes sizes(long nowMicros) throws IOException {
-        Sizes known = keptSizes;
-        if (known == null || Math.abs(nowMicros - known.measuredAt()) >= SIZES_KEPT_MICROS) {
-            known = new Sizes(
+        Sizes cached = cachedSizes;
+        if (cached == null || Math.abs(nowMicros - cached.measuredAt()) >= SIZES_KEPT_MICROS) {
+            cached = new Sizes(
                     nowMicros,
                     DirectorySize.of(fileSystem, directory.index()),
                     DirectorySize.of(fileSystem, directory.tree()),
                     DirectorySize.of(fileSystem, directory.quarantine()),
-                    DirectorySize.of(fileSystem, directory.root(), COUNTED_APART));
-            keptSizes = known.index().plus(known.rest()).files() > FEW_FILES ? known : null;
+                    DirectorySize.of(fileSystem, directory.root(), MEASURED_SEPARATELY));
+            cachedSizes = cached.index().plus(cached.rest()).files() > FEW_FILES ? cached : null;
         }
-        return known;
+        return cached;
     }
 }

@@ -12,17 +12,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the operator when a new level or the first packed segment ends the way back to an earlier release.
+ * Warns the operator when a higher feature version, or the first compressed segment, makes a downgrade to an earlier
+ * release impossible.
  *
- * <p>A ledger does not record which release wrote to it last, but its first entry names the one that created it. That
- * release and every later one may have had the ledger, so each of them counts.
+ * <p>A ledger does not record which release last wrote to it, but its first entry names the release that created it.
+ * That release and all later ones may have been in use, so a change that excludes any of them causes a warning.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class DowngradeWarning {
     private static final Logger LOG = LoggerFactory.getLogger(DowngradeWarning.class);
 
-    /** The oldest first. The builds of 0.1 differ in their levels, and none knows more than 0.2. */
+    /**
+     * All releases, oldest first. The builds of 0.1 support different feature versions, but none a higher one than 0.2
+     * does.
+     */
     private static final List<Release> RELEASES = List.of(
             new Release("0.1", 8, false),
             new Release("0.2", 8, false),
@@ -34,26 +38,37 @@ public final class DowngradeWarning {
     private final Ledger ledger;
     private final AtomicReference<@Nullable String> pending = new AtomicReference<>();
 
-    /** @param level the highest one that it knows */
+    /**
+     * A release of BlockDB, and the ledgers that it can open.
+     *
+     * @param level the highest feature version that the release supports
+     * @param readsPacked whether it can read compressed segments
+     */
     private record Release(String version, int level, boolean readsPacked) {}
 
     DowngradeWarning(Ledger ledger) {
         this.ledger = ledger;
     }
 
-    /** Returns the newest warning once, for a program that has no log. */
+    /** Returns and clears the newest warning, for a program that has no log. */
     public Optional<String> take() {
         return Optional.ofNullable(pending.getAndSet(null));
     }
 
-    /** Logs a warning if one is due. The block with the new level must be appended. */
+    /**
+     * Logs a warning if a raise of the feature version prevents a downgrade. Call it after the block with the new
+     * version is appended.
+     */
     void raised(int before, int after) {
         if (after > RELEASES.get(0).level()) {
             check(Change.ofLevel(before, after));
         }
     }
 
-    /** Logs a warning if one is due. Call it when the ledger is first marked as having packed segments. */
+    /**
+     * Logs a warning if compression prevents a downgrade. Call it when the ledger is first marked as having compressed
+     * segments.
+     */
     public void packed() {
         check(Change.PACKING);
     }
@@ -64,7 +79,7 @@ public final class DowngradeWarning {
                     SystemTables.parse(ledger.blockAtHeight(0).value(0).value()).get("writer"));
             change.warning(creator).ifPresent(this::warn);
         } catch (IOException e) {
-            // The change is made, so it must not fail for this.
+            // The ledger has already been changed, so an unreadable first block must not fail the caller.
             warn(change.description
                     + ", which older releases may refuse. Its first block, which tells, cannot be read. Run 'verify': "
                     + e.getMessage());
@@ -76,7 +91,9 @@ public final class DowngradeWarning {
         pending.set(text);
     }
 
-    /** A change of the ledger, with the releases that cannot read it. */
+    /**
+     * A change to the ledger's format, with a predicate for the releases that can no longer open the ledger after it.
+     */
     static final class Change {
         static final Change PACKING =
                 new Change("the ledger is now compressed (packed)", release -> !release.readsPacked());
@@ -95,7 +112,11 @@ public final class DowngradeWarning {
                     release -> before <= release.level() && release.level() < after);
         }
 
-        /** @param creator such as {@code blockdb 0.4.0} */
+        /**
+         * Returns the warning for this change, or empty if it excludes no release from the ledger's creator onwards.
+         *
+         * @param creator the program that created the ledger, such as {@code blockdb 0.4.0}
+         */
         Optional<String> warning(String creator) {
             return RELEASES.stream()
                     .dropWhile(release -> !creator.startsWith("blockdb " + release.version() + "."))

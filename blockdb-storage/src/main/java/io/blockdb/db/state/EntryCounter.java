@@ -14,25 +14,31 @@ import java.util.Comparator;
 import java.util.Deque;
 
 /**
- * Counts the entries of a table in a range of blocks. One call reads a limited part of the ledger, and the next call
- * continues there. Blocks never change, so what was counted stays true.
+ * Counts the entries of a table in a range of blocks. Each call scans a bounded number of bytes, and a repeated call
+ * resumes where the last one stopped. Blocks are immutable, so partial counts stay valid.
  *
- * <p>Threading: any thread. One long count runs at a time, and short ones do not wait for it.
+ * <p>Threading: thread-safe. Long counts run one at a time, and short counts do not wait for them.
  */
 public final class EntryCounter {
-    /** Reading this much takes a few seconds, so another member answers before its caller gives up. */
+    /**
+     * The default number of ledger bytes that one call scans. This takes a few seconds, so a member responds before
+     * another member's request times out.
+     */
     public static final long BYTES_PER_CALL = 256 << 20;
 
-    /** A count that reads less than this is short. */
+    /** The number of ledger bytes up to which a count is short, and runs without waiting for other counts. */
     public static final long SHORT_BYTES = 8 << 20;
 
-    private static final int REMEMBERED_MAX = 64;
+    private static final int PARTIAL_COUNTS_MAX = 64;
 
     private final LedgerState state;
     private final long bytesPerCall;
-    private final Deque<Progress> remembered = new ArrayDeque<>();
+    private final Deque<Progress> partialCounts = new ArrayDeque<>();
 
-    /** The table has {@code entries} entries from the sequence {@code first} to before {@code reached}. */
+    /**
+     * A partial count: the table has {@code entries} entries from the sequence {@code first} (inclusive) to
+     * {@code reached} (exclusive).
+     */
     private record Progress(TableName table, long first, long reached, long entries) {}
 
     public EntryCounter(LedgerState state, long bytesPerCall) {
@@ -41,9 +47,10 @@ public final class EntryCounter {
     }
 
     /**
-     * The number of entries from block {@code start} to before block {@code end}.
+     * Returns the number of a table's entries in the blocks from height {@code start} (inclusive) to {@code end}
+     * (exclusive).
      *
-     * @throws CheckpointPendingException if another call must read the rest
+     * @throws CheckpointPendingException if the scan is unfinished; call again to resume it
      */
     public long count(TableName table, long start, long end) throws IOException {
         long blocks = state.published().blocks();
@@ -73,15 +80,15 @@ public final class EntryCounter {
     }
 
     private synchronized long countLong(TableName table, long first, LedgerPoint goal) throws IOException {
-        Progress progress = remembered.stream()
+        Progress progress = partialCounts.stream()
                 .filter(each -> each.table.equals(table) && each.first == first && each.reached <= goal.entries())
                 .max(Comparator.comparingLong(Progress::reached))
                 .orElse(new Progress(table, first, first, 0));
-        remembered.remove(progress);
+        partialCounts.remove(progress);
         progress = read(progress, goal, bytesPerCall);
-        remembered.addLast(progress);
-        if (remembered.size() > REMEMBERED_MAX) {
-            remembered.removeFirst();
+        partialCounts.addLast(progress);
+        if (partialCounts.size() > PARTIAL_COUNTS_MAX) {
+            partialCounts.removeFirst();
         }
         if (progress.reached < goal.entries()) {
             throw new CheckpointPendingException("the count of the writes to table '" + table + "' is pending: "
@@ -92,16 +99,17 @@ public final class EntryCounter {
     }
 
     /**
-     * Checks a count before this database signs it.
+     * Checks a claimed entry count by recounting, before this database signs it.
      *
-     * @throws CannotSignException unless it counts the same
+     * @throws CannotSignException if the counts differ, or this database or the checkpoint lacks some of the blocks
      */
     public void requireTrue(Checkpoint tree, EntryCount claimed) throws IOException {
         if (claimed.end() > tree.treeSize()
                 || tree.treeSize() > state.published().blocks()) {
             throw new CannotSignException("this member or the checkpoint lacks blocks of '" + claimed.line() + "'");
         }
-        // A shard knows nothing of a table that was not created, and has entries only in other shards.
+        // An unknown table counts as empty. If it was never created and has entries only in other shards, this shard
+        // has no record of it.
         long counted = 0;
         for (TableInfo table : new ReadView(state, state.entries(), 0, null).tables()) {
             if (EntryCount.hashOf(table.name()).equals(claimed.table())) {

@@ -20,12 +20,13 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Iterates over the keys of a table that a {@link ReadView} sees. {@code Cursor} has the contract.
+ * Iterates in both directions over the keys of a table that are present in a {@link ReadView}. It skips older
+ * revisions, entries newer than the view, and deleted or expired keys. The public {@code Cursor} documents the methods.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class KeyCursor implements Closeable {
-    /** After this many revisions of a key, the cursor seeks instead of stepping. */
+    /** The number of revisions of one key that are stepped over before the cursor seeks past the rest. */
     private static final int REVISIONS_WALKED_MAX = 8;
 
     private final ReadView view;
@@ -39,36 +40,48 @@ public final class KeyCursor implements Closeable {
     private boolean started;
     private boolean closed;
 
-    /** Whether {@link #entries} is at the last entry before the current key, or invalid because there is none. */
+    /**
+     * Whether the index cursor {@link #entries} is at the last entry before the current key, or is invalid because
+     * there is none.
+     */
     private boolean entriesBefore;
 
-    /** Whether {@link #entries} is at the revision that this cursor shows. */
+    /** Whether the index cursor {@link #entries} is at the current key's visible revision. */
     private boolean entriesAtKey;
 
-    /** The current key, or null; the next key may overwrite it. The next two fields belong to its newest revision. */
+    /**
+     * The current key, or null if the cursor is not at a key. The array may be reused for the next key.
+     * {@link #sequence} and {@link #value} describe the key's newest visible revision.
+     */
     private byte @Nullable [] key;
 
     private long sequence;
     private @Nullable IndexValue value;
 
-    /** The skipped keys. Most cursors meet none. */
-    private @Nullable DeadKeySkipper run;
+    /** Skips runs of deleted and expired keys. Created on first use, because most cursors meet no such key. */
+    private @Nullable DeadKeySkipper deadKeys;
 
     /** Whether the value of the current key was read. */
     private boolean valueRead;
 
-    /** Number of keys in a row whose value was read, and from which {@link #next} came here. */
+    /**
+     * The number of consecutive keys before the current one whose values were read, while moving with {@link #next}.
+     * This is the length of the current value scan.
+     */
     private long valuesBefore;
 
-    /** The disk's reads are started until {@link #valuesBefore} reaches this. */
+    /** The value of {@link #valuesBefore} up to which (exclusive) disk reads have already been started. */
     private long prefetchedEnd;
 
-    /** Null until a scan reads values from the ledger. */
-    private @Nullable ValuePrefetcher ahead;
+    /** Reads upcoming values ahead of the cursor. Null until a scan first needs it. */
+    private @Nullable ValuePrefetcher prefetcher;
 
     /**
+     * Creates a cursor that is not positioned yet.
+     *
      * @param newestCovered the newest memtable that {@code entries} covers, or an older one
-     * @param work counts each key on the way forward; an exception that it throws ends the move
+     * @param work called with 1 for each key that is examined while searching forward for a present key. It may throw
+     *     to abort the move
      */
     public KeyCursor(
             ReadView view,
@@ -124,21 +137,24 @@ public final class KeyCursor implements Closeable {
             return false;
         }
         if (!isAtKey) {
-            return settleForward(pass(current));
+            return settleForward(skipRevisions(current));
         }
-        boolean there = entries.next();
-        return (there && takeIfPlain(current)) || settleForward(passOlder(current, there));
+        boolean positioned = entries.next();
+        return (positioned && tryFastStep(current)) || settleForward(skipOlderRevisions(current, positioned));
     }
 
-    /** The usual step of a scan: takes the current entry if it has another key than before, and that key is present. */
-    private boolean takeIfPlain(byte[] before) throws IOException {
+    /**
+     * The fast path of a forward scan. Makes the index cursor's entry the current one if its key differs from
+     * {@code before}, is in range, and is present in the view. Otherwise returns false without moving.
+     */
+    private boolean tryFastStep(byte[] before) throws IOException {
         EntryCursor entry = entries.source();
         byte[] array = entry.keyArray();
         int offset = entry.keyOffset();
         int length = entry.keyLength();
-        long itsSequence = entry.sequence();
-        if (itsSequence >= view.entries()
-                || !endsBehind(array, offset, length)
+        long newSequence = entry.sequence();
+        if (newSequence >= view.entries()
+                || !isBelowUpperBound(array, offset, length)
                 || (length == before.length && KeyBytes.shared(array, offset, before, 0, length) == length)) {
             return false;
         }
@@ -146,10 +162,10 @@ public final class KeyCursor implements Closeable {
         if (view.hides(found)) {
             return false;
         }
-        byte[] taken = length == before.length ? before : new byte[length];
-        KeyBytes.copy(array, offset, taken, 0, length);
+        byte[] newKey = length == before.length ? before : new byte[length];
+        KeyBytes.copy(array, offset, newKey, 0, length);
         entriesAtKey = true;
-        return take(taken, itsSequence, found);
+        return setCurrent(newKey, newSequence, found);
     }
 
     public boolean previous() throws IOException {
@@ -173,32 +189,35 @@ public final class KeyCursor implements Closeable {
         valuesBefore = 0;
     }
 
-    /** Moves the entries past all revisions of a key. */
-    private boolean pass(byte[] passed) throws IOException {
-        return passOlder(passed, entries.valid() && isAt(passed) ? entries.next() : entries.seek(passed, -1));
+    /** Moves the index cursor past all revisions of a key. Returns whether it is at an entry afterwards. */
+    private boolean skipRevisions(byte[] passed) throws IOException {
+        return skipOlderRevisions(passed, entries.valid() && isAt(passed) ? entries.next() : entries.seek(passed, -1));
     }
 
-    private boolean passOlder(byte[] passed, boolean atEntry) throws IOException {
-        boolean there = atEntry;
+    private boolean skipOlderRevisions(byte[] passed, boolean atEntry) throws IOException {
+        boolean positioned = atEntry;
         int steps = 0;
-        while (there && isAt(passed)) {
-            there = ++steps < REVISIONS_WALKED_MAX ? entries.next() : entries.seek(passed, -1);
+        while (positioned && isAt(passed)) {
+            positioned = ++steps < REVISIONS_WALKED_MAX ? entries.next() : entries.seek(passed, -1);
         }
-        return there;
+        return positioned;
     }
 
-    /** Finds the first present key, starting at the current entry. */
+    /**
+     * Moves to the first key that is present in the view, searching forward from the index cursor's position. Returns
+     * false if the range has none.
+     */
     private boolean settleForward(boolean atEntry) throws IOException {
-        boolean there = atEntry;
+        boolean positioned = atEntry;
         try {
-            while (there && endsBehind(entries.keyArray(), entries.keyOffset(), entries.keyLength())) {
+            while (positioned && isBelowUpperBound(entries.keyArray(), entries.keyOffset(), entries.keyLength())) {
                 work.accept(1);
                 byte[] candidate = entries.key();
                 boolean changedLater = entries.sequence() >= view.entries();
                 if (changedLater) {
                     endRun(candidate);
-                    there = passNewer(candidate);
-                    if (!there || !isAt(candidate)) {
+                    positioned = skipNewerRevisions(candidate);
+                    if (!positioned || !isAt(candidate)) {
                         continue;
                     }
                 }
@@ -206,78 +225,89 @@ public final class KeyCursor implements Closeable {
                 if (!view.hides(found)) {
                     endRun(candidate);
                     entriesAtKey = true;
-                    return take(candidate, entries.sequence(), found);
+                    return setCurrent(candidate, entries.sequence(), found);
                 }
-                DeadKeySkipper passed = run(true);
-                byte[] bound = changedLater ? null : passed.add(candidate, entries.sequence(), found.expiredAt());
-                there = bound == null ? pass(candidate) : passed.seek(entries, bound);
+                DeadKeySkipper skipper = deadKeySkipper(true);
+                byte[] bound = changedLater ? null : skipper.add(candidate, entries.sequence(), found.expiredAt());
+                positioned = bound == null ? skipRevisions(candidate) : skipper.seek(entries, bound);
             }
-            endRun(there ? entries.key() : null);
+            endRun(positioned ? entries.key() : null);
         } finally {
             closeRun();
         }
-        return takeNone();
+        return invalidate();
     }
 
-    /** Moves the entries past the revisions of a key that are newer than the view. */
-    private boolean passNewer(byte[] passed) throws IOException {
-        boolean there = entries.next();
-        for (int steps = 1; there && isAt(passed) && entries.sequence() >= view.entries(); steps++) {
-            there = steps < REVISIONS_WALKED_MAX ? entries.next() : entries.seek(passed, view.entries() - 1);
+    /**
+     * Moves the index cursor past those revisions of a key that are newer than the view. Returns whether it is at an
+     * entry afterwards.
+     */
+    private boolean skipNewerRevisions(byte[] passed) throws IOException {
+        boolean positioned = entries.next();
+        for (int steps = 1; positioned && isAt(passed) && entries.sequence() >= view.entries(); steps++) {
+            positioned = steps < REVISIONS_WALKED_MAX ? entries.next() : entries.seek(passed, view.entries() - 1);
         }
-        return there;
+        return positioned;
     }
 
-    /** Finds the last present key, starting at the current entry and going back. */
+    /**
+     * Moves to the nearest key that is present in the view, searching backward from the index cursor's position.
+     * Returns false if the range has none.
+     */
     private boolean settleBackward(boolean atEntry) throws IOException {
-        boolean there = atEntry;
+        boolean positioned = atEntry;
         try {
-            while (there && beginsAtOrBefore(entries.keyArray(), entries.keyOffset(), entries.keyLength())) {
+            while (positioned && isAtOrAboveLowerBound(entries.keyArray(), entries.keyOffset(), entries.keyLength())) {
                 byte[] candidate = entries.key();
-                VisibleRevision shown = passBackward(candidate);
-                there = entries.valid();
-                if (shown.changedLater()) {
+                VisibleRevision visible = skipRevisionsBackward(candidate);
+                positioned = entries.valid();
+                if (visible.changedLater()) {
                     endRun(candidate);
                 }
-                IndexValue found = shown.value();
+                IndexValue found = visible.value();
                 if (found == null) {
                     continue;
                 }
                 if (!view.hides(found)) {
                     endRun(candidate);
                     entriesBefore = true;
-                    return take(candidate, shown.sequence(), found);
+                    return setCurrent(candidate, visible.sequence(), found);
                 }
-                DeadKeySkipper passed = run(false);
-                byte[] bound = shown.changedLater() ? null : passed.add(candidate, shown.sequence(), found.expiredAt());
-                there = bound == null ? there : passed.seek(entries, bound);
+                DeadKeySkipper skipper = deadKeySkipper(false);
+                byte[] bound =
+                        visible.changedLater() ? null : skipper.add(candidate, visible.sequence(), found.expiredAt());
+                positioned = bound == null ? positioned : skipper.seek(entries, bound);
             }
             endRun(null);
         } finally {
             closeRun();
         }
-        return takeNone();
+        return invalidate();
     }
 
     /**
-     * The newest revision of a key that the view sees.
+     * The newest revision of a key that is visible in the view.
      *
-     * @param value null if the view sees no revision
-     * @param changedLater whether the key has newer revisions
+     * @param value null if no revision is visible
+     * @param changedLater whether the key has revisions that are newer than the view
      */
     private record VisibleRevision(@Nullable IndexValue value, long sequence, boolean changedLater) {}
 
-    /** Moves the entries from the oldest revision of a key to the entry before the key. */
-    private VisibleRevision passBackward(byte[] passed) throws IOException {
+    /**
+     * Moves the index cursor backward from the oldest revision of a key to the last entry before that key. Returns the
+     * key's newest visible revision.
+     */
+    private VisibleRevision skipRevisionsBackward(byte[] passed) throws IOException {
         IndexValue found = null;
         long foundSequence = -1;
         boolean changedLater = false;
         int steps = 0;
         do {
             if (steps++ == REVISIONS_WALKED_MAX) {
-                VisibleRevision shown = changedLater ? new VisibleRevision(found, foundSequence, true) : newest(passed);
+                VisibleRevision visible =
+                        changedLater ? new VisibleRevision(found, foundSequence, true) : newest(passed);
                 entries.seekBefore(passed, Long.MAX_VALUE);
-                return shown;
+                return visible;
             }
             changedLater = entries.sequence() >= view.entries();
             if (!changedLater) {
@@ -288,7 +318,7 @@ public final class KeyCursor implements Closeable {
         return new VisibleRevision(found, foundSequence, changedLater);
     }
 
-    /** Seeks the newest revision that the view sees. The key must have one. */
+    /** Seeks to the newest revision of a key that is visible in the view, and returns it. The key must have one. */
     private VisibleRevision newest(byte[] sought) throws IOException {
         entries.seek(sought, Long.MAX_VALUE);
         boolean changedLater = entries.sequence() >= view.entries();
@@ -298,50 +328,52 @@ public final class KeyCursor implements Closeable {
         return new VisibleRevision(IndexValue.decodeCopy(entries), entries.sequence(), changedLater);
     }
 
-    private DeadKeySkipper run(boolean forward) {
-        DeadKeySkipper current = run;
+    private DeadKeySkipper deadKeySkipper(boolean forward) {
+        DeadKeySkipper current = deadKeys;
         if (current == null || current.isForward() != forward) {
             current = new DeadKeySkipper(index, newestCovered, view.entries(), view.timeMicros(), table, forward);
-            run = current;
+            deadKeys = current;
         }
         return current;
     }
 
-    /** Ends the run of skipped keys. {@code next} is the key after them, or null. */
+    /**
+     * Ends the current run of deleted or expired keys, if any. {@code next} is the key that follows the run, or null.
+     */
     private void endRun(byte @Nullable [] next) {
-        if (run != null) {
-            run.end(next);
+        if (deadKeys != null) {
+            deadKeys.end(next);
         }
     }
 
     private void closeRun() {
-        if (run != null) {
-            run.close();
+        if (deadKeys != null) {
+            deadKeys.close();
         }
     }
 
-    private boolean take(byte[] taken, long itsSequence, IndexValue itsValue) {
-        key = taken;
-        sequence = itsSequence;
-        value = itsValue;
+    private boolean setCurrent(byte[] newKey, long newSequence, IndexValue newValue) {
+        key = newKey;
+        sequence = newSequence;
+        value = newValue;
         return true;
     }
 
-    private boolean takeNone() throws IOException {
+    private boolean invalidate() throws IOException {
         key = null;
         value = null;
         view.checkComplete();
         return false;
     }
 
-    /** Whether a key is before the upper bound. */
-    private boolean endsBehind(byte[] array, int offset, int length) {
+    /** Returns whether a key is below the range's exclusive upper bound. */
+    private boolean isBelowUpperBound(byte[] array, int offset, int length) {
         byte[] end = range.to();
         return end == null || Arrays.compareUnsigned(array, offset, offset + length, end, 0, end.length) < 0;
     }
 
-    /** Whether a key is at or after the lower bound. */
-    private boolean beginsAtOrBefore(byte[] array, int offset, int length) {
+    /** Returns whether a key is at or above the range's inclusive lower bound. */
+    private boolean isAtOrAboveLowerBound(byte[] array, int offset, int length) {
         byte[] start = range.from();
         return start == null || Arrays.compareUnsigned(array, offset, offset + length, start, 0, start.length) >= 0;
     }
@@ -377,53 +409,57 @@ public final class KeyCursor implements Closeable {
 
     public byte[] value() throws IOException {
         IndexValue found = current();
-        ValueLocation place = found.place();
-        if (place == null) {
+        ValueLocation location = found.place();
+        if (location == null) {
             valueRead = true;
             return found.inlineValue();
         }
-        view.announce(place);
-        byte[] early = readAhead(place);
-        return early != null ? early : view.storedValue(place, found, sequence);
+        view.announce(location);
+        byte[] batched = readAhead(location);
+        return batched != null ? batched : view.storedValue(location, found, sequence);
     }
 
-    /** The current value if it is read together with the next ones, otherwise null. */
-    private byte @Nullable [] readAhead(ValueLocation place) throws IOException {
-        boolean again = valueRead;
+    /**
+     * Reads ahead of a long scan. Returns the current value if it was read in a batch with the following ones, or null
+     * if the caller must read it.
+     */
+    private byte @Nullable [] readAhead(ValueLocation location) throws IOException {
+        boolean alreadyRead = valueRead;
         valueRead = true;
         if (disk.isNeeded()) {
-            if (!again) {
+            if (!alreadyRead) {
                 prefetch();
             }
             return null;
         }
-        // A shorter scan would not win back the second cursor, and the values that it reads in vain.
-        if (valuesBefore < ValueBatch.VALUES_MAX || again || !ValueBatch.accepts(place)) {
+        // Batch only in long scans. A short one would not recoup the cost of the second cursor and of the unused
+        // values.
+        if (valuesBefore < ValueBatch.VALUES_MAX || alreadyRead || !ValueBatch.accepts(location)) {
             return null;
         }
-        return ahead().value(Objects.requireNonNull(key), sequence, place);
+        return prefetcher().value(Objects.requireNonNull(key), sequence, location);
     }
 
-    /** Starts the disk's reads for this value and the next ones, unless they are started. */
+    /** Starts asynchronous disk reads for the current value and the following ones, unless they are already started. */
     private void prefetch() throws IOException {
         if (valuesBefore == 0 || valuesBefore >= prefetchedEnd) {
             int wanted = disk.valuesAhead(valuesBefore);
             prefetchedEnd = valuesBefore
-                    + (wanted > 1 ? ahead().prefetch(disk, Objects.requireNonNull(key), sequence, wanted) : 0);
+                    + (wanted > 1 ? prefetcher().prefetch(disk, Objects.requireNonNull(key), sequence, wanted) : 0);
         }
         disk.scanned(valuesBefore + 1);
     }
 
-    private ValuePrefetcher ahead() throws IOException {
-        if (ahead == null) {
-            ahead = new ValuePrefetcher(
+    private ValuePrefetcher prefetcher() throws IOException {
+        if (prefetcher == null) {
+            prefetcher = new ValuePrefetcher(
                     view.state().ledger().valueBatch(),
                     index.cursor(table),
                     range.to(),
                     view.entries(),
                     view.timeMicros());
         }
-        return ahead;
+        return prefetcher;
     }
 
     public Revision revision() throws IOException {
@@ -438,7 +474,7 @@ public final class KeyCursor implements Closeable {
                         .in(view.blocks());
     }
 
-    /** The length of the value, which is not read for this. Requires {@link #valid}. */
+    /** Returns the length of the current value in bytes, without reading the value. Requires {@link #valid}. */
     public int valueLength() {
         return current().valueLength();
     }
@@ -463,8 +499,8 @@ public final class KeyCursor implements Closeable {
         key = null;
         value = null;
         entries.close();
-        if (ahead != null) {
-            ahead.close();
+        if (prefetcher != null) {
+            prefetcher.close();
         }
     }
 }

@@ -29,10 +29,10 @@ import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an open database holds: its ledger and index, how far they are applied, synced and published, and whether they
- * have failed. The committer changes it, and everybody reads it.
+ * The shared state of an open database: its ledger and index, the positions up to which proposals are applied, synced
+ * and published (visible to readers), and any failure that has stopped writes.
  *
- * <p>Threading: any thread. Changes and publications exclude each other.
+ * <p>Threading: thread-safe. The commit lock serialises changes and publications.
  */
 public final class LedgerState implements OpenLedger {
     private final Ledger ledger;
@@ -49,15 +49,15 @@ public final class LedgerState implements OpenLedger {
     private final Duties duties = new Duties();
     private final WriteThrottle throttle = new WriteThrottle();
 
-    /** Changed under {@link #commitLock}. */
+    /** The ledger's feature version. Modified under {@link #commitLock}. */
     private volatile int level;
 
     private volatile Runnable levelListener = () -> {};
 
-    /** Held while syncing, so that {@link #syncedPosition} never decreases. */
+    /** Serialises ledger fsyncs, so that {@link #syncedPosition} never decreases. */
     private final Object syncLock = new Object();
 
-    private final @Nullable CorruptionException damage;
+    private final @Nullable CorruptionException corruption;
 
     private volatile @Nullable LedgerId ledgerId;
     private volatile Position appliedPosition;
@@ -65,25 +65,28 @@ public final class LedgerState implements OpenLedger {
     private volatile @Nullable Throwable failure;
     private volatile boolean stopped;
 
-    /** Null if the database is open for writing. */
+    /** Catches up with the writing process if the database is open read-only. Null if it is open for writing. */
     private volatile @Nullable Refresher refresher;
 
-    /** Work that may append a block. */
+    /** An action that runs under the commit lock, and may append a block. */
     @FunctionalInterface
     public interface Change<T> {
         T run() throws IOException;
     }
 
-    /** Moves a read-only database to the present. */
+    /** Brings a read-only database up to date with the blocks that another process has written. */
     @FunctionalInterface
     public interface Refresher {
-        /** Returns whether there are new entries. */
+        /** Reads the newly written blocks, and returns whether there were any new entries. */
         boolean refresh() throws IOException;
     }
 
     /**
-     * @param seen the end of what readers see
-     * @param damage where the ledger is damaged; null if it is whole or open for writing
+     * Creates the state of a database that has just been opened.
+     *
+     * @param level the ledger's feature version
+     * @param visibleEnd the end of the last block that readers see, or null if there is none
+     * @param corruption the corruption at which the readable ledger ends; null if it is intact or open for writing
      */
     public LedgerState(
             Ledger ledger,
@@ -93,8 +96,8 @@ public final class LedgerState implements OpenLedger {
             @Nullable LedgerId ledgerId,
             boolean readOnly,
             Timings timings,
-            @Nullable LedgerPoint seen,
-            @Nullable CorruptionException damage) {
+            @Nullable LedgerPoint visibleEnd,
+            @Nullable CorruptionException corruption) {
         this.ledger = ledger;
         this.index = index;
         this.commitLock = index.commitLock();
@@ -109,8 +112,8 @@ public final class LedgerState implements OpenLedger {
         LedgerPoint head = ledger.head();
         this.appliedPosition = head == null ? Position.NONE : head.position();
         this.syncedPosition = appliedPosition;
-        this.publication = new VisibilityTracker(index, seen);
-        this.damage = damage;
+        this.publication = new VisibilityTracker(index, visibleEnd);
+        this.corruption = corruption;
         throttle.setSource("compaction", index::pressure);
     }
 
@@ -124,7 +127,7 @@ public final class LedgerState implements OpenLedger {
         return index;
     }
 
-    /** Reads the entries of single tables in the order of the ledger. */
+    /** Returns the scanner that reads the entries of a single table in ledger order. */
     public TableScanner scanner() {
         return scanner;
     }
@@ -137,12 +140,12 @@ public final class LedgerState implements OpenLedger {
         return catalog;
     }
 
-    /** The background work of the database. */
+    /** Returns the database's background tasks. */
     public Duties duties() {
         return duties;
     }
 
-    /** Slows writers while the background work is behind. */
+    /** Returns the throttle that applies backpressure to writers while background tasks are behind. */
     public WriteThrottle throttle() {
         return throttle;
     }
@@ -151,7 +154,7 @@ public final class LedgerState implements OpenLedger {
         return timings;
     }
 
-    /** The level of the rules. */
+    /** Returns the ledger's feature version. */
     public int level() {
         return level;
     }
@@ -161,24 +164,33 @@ public final class LedgerState implements OpenLedger {
         return ledgerId;
     }
 
-    /** As {@code Engine.head}. */
+    /** Returns the end of the last applied block, or null if the ledger has no block yet. */
     public @Nullable LedgerPoint head() {
         return ledger.head();
     }
 
-    /** As {@code Engine.appliedPosition}. */
+    /**
+     * Returns the consensus log position of the last applied proposal. Directly after opening, this is the position of
+     * the last proposal that added a block.
+     */
     public Position appliedPosition() {
         return appliedPosition;
     }
 
-    /** As {@code Engine.syncedPosition}. */
+    /** Returns the consensus log position up to which the effects of all proposals are synced to disk. */
     public Position syncedPosition() {
         return syncedPosition;
     }
 
-    // ---- Changing
+    // ---- Writing
 
-    /** Runs a change as the committer. Blocks and fails as {@code Engine.apply} does. */
+    /**
+     * Runs a change under the commit lock, after waiting for any write stall of the index to end. An unchecked
+     * exception makes the database read-only until it is reopened. So does an I/O error, unless the ledger was left
+     * unchanged.
+     *
+     * @throws ReadOnlyException if the database accepts no writes; nothing was changed
+     */
     public <T> T change(Change<T> change) throws IOException {
         index.writeStalls().await();
         LedgerPoint before = null;
@@ -203,7 +215,10 @@ public final class LedgerState implements OpenLedger {
         }
     }
 
-    /** An append that wrote nothing leaves the engine usable. */
+    /**
+     * Makes the database read-only after an I/O error, unless the ledger is unharmed and still ends at {@code before}.
+     * An append that wrote nothing thus leaves the database usable.
+     */
     public void failUnlessUnchanged(@Nullable LedgerPoint before, IOException cause) {
         if (ledger.failure() != null || !Objects.equals(before, ledger.head())) {
             fail(cause);
@@ -214,7 +229,7 @@ public final class LedgerState implements OpenLedger {
         return downgradeWarning;
     }
 
-    /** Records what a new block has changed. The committer calls this. */
+    /** Records the ledger id and feature version after a block was appended. The caller must hold the commit lock. */
     public void appended(LedgerId id, int newLevel) {
         assert index.isCommitter();
         assert ledgerId == null || id.equals(ledgerId) : id + " in ledger " + ledgerId;
@@ -227,12 +242,15 @@ public final class LedgerState implements OpenLedger {
         }
     }
 
-    /** Sets what the committer runs after the level has risen. It must not block. */
+    /** Sets the listener that runs, under the commit lock, after the feature version has risen. It must not block. */
     public void onLevel(Runnable listener) {
         levelListener = listener;
     }
 
-    /** Records a proposal that is in the ledger and the index, or has added nothing. The committer calls this. */
+    /**
+     * Records that a proposal was applied: its block is in the ledger and the index, or it added nothing. The caller
+     * must hold the commit lock.
+     */
     public void applied(Position position) {
         assert index.isCommitter();
         appliedPosition = position;
@@ -255,9 +273,13 @@ public final class LedgerState implements OpenLedger {
         timings.record(Timings.Stage.SYNC, begin);
     }
 
-    // ---- What readers see
+    // ---- Visibility to readers
 
-    /** As {@code Engine.publish}. */
+    /**
+     * Makes all applied proposals up to and including a consensus log position visible to readers.
+     *
+     * @throws IllegalArgumentException if no applied, unpublished proposal has that position
+     */
     public void publish(Position position) {
         commitLock.lock();
         try {
@@ -281,7 +303,7 @@ public final class LedgerState implements OpenLedger {
         return publication;
     }
 
-    /** The end of what readers see. */
+    /** Returns how many entries and blocks are visible to readers. */
     public VisibilityTracker.PublishedState published() {
         return publication.published();
     }
@@ -291,7 +313,7 @@ public final class LedgerState implements OpenLedger {
         return published().entries();
     }
 
-    /** Sets what moves a read-only database to the present. */
+    /** Sets the refresher with which a read-only database catches up with the writing process. */
     public void follow(Refresher source) {
         refresher = source;
     }
@@ -302,7 +324,10 @@ public final class LedgerState implements OpenLedger {
         return current != null && current.refresh();
     }
 
-    /** Shows readers the ledger up to a point that another process has written and that the index contains. */
+    /**
+     * Makes the blocks that another process has written visible to the readers of a read-only database, up to
+     * {@code head}. The index must already contain them.
+     */
     public void publishFollowed(LedgerPoint head, int newLevel) throws IOException {
         commitLock.lock();
         try {
@@ -337,8 +362,8 @@ public final class LedgerState implements OpenLedger {
     }
 
     /**
-     * Sequence of the entry that erased a value, or -1. Considers only entries with a sequence of at most {@code
-     * maxSequence}.
+     * Returns the sequence of the erasure of the value at {@code sequence}, or -1 if there is none. Erasures with a
+     * sequence above {@code maxSequence} are ignored.
      */
     public long erasedBy(long sequence, long maxSequence) throws IOException {
         IndexHit hit = index.get(SystemTables.ERASURES, SystemTables.erasureKey(sequence), maxSequence);
@@ -349,33 +374,39 @@ public final class LedgerState implements OpenLedger {
 
     @Override
     public @Nullable CorruptionException damage() {
-        return damage;
+        return corruption;
     }
 
     @Override
     public void requireWhole() throws CorruptionException {
-        CorruptionException behind = damage;
-        if (behind != null) {
-            throw unreadable(behind);
+        CorruptionException found = corruption;
+        if (found != null) {
+            throw unreadable(found);
         }
     }
 
-    /** The exception for a read whose answer may be in the damaged part of the ledger. */
-    static CorruptionException unreadable(CorruptionException damage) {
-        return damage.toldAs("the ledger is damaged here, and the answer may be after the damage: " + damage.reason());
+    /** Returns the exception for a read whose result may depend on entries at or after the ledger's corruption. */
+    static CorruptionException unreadable(CorruptionException corruption) {
+        return corruption.toldAs(
+                "the ledger is damaged here, and the answer may be after the damage: " + corruption.reason());
     }
 
-    /** Whether {@link #requireWhole} returns normally. */
+    /** Returns whether the whole ledger is readable, because no corruption was found when it was opened. */
     public boolean isWhole() {
-        return damage == null;
+        return corruption == null;
     }
 
-    /** As {@code Engine.writableBytes}. */
+    /**
+     * Returns how many more bytes can be written before writes throw {@link DiskFullException}; 0 if they already do.
+     */
     public long writableBytes() throws IOException {
         return ledger.writableBytes(index.unflushedBytes());
     }
 
-    /** Keeps the first failure. The engine accepts no writes after it. */
+    /**
+     * Records a failure, after which the database accepts no writes until it is reopened. Only the first failure is
+     * kept.
+     */
     public void fail(Throwable cause) {
         if (failure == null) {
             failure = cause;
@@ -387,18 +418,27 @@ public final class LedgerState implements OpenLedger {
         return failure != null;
     }
 
-    /** As {@code Engine.writeFailure}. */
+    /**
+     * Returns the failure of the ledger or the index that has made the database read-only until it is reopened, or null
+     * if there is none.
+     */
     public @Nullable Throwable writeFailure() {
         Throwable cause = failure;
         return cause != null ? cause : index.failure();
     }
 
-    /** As {@code Engine.upkeepProblem}. */
+    /**
+     * Describes a problem in the background tasks for flushes, compaction, erasure, the Merkle tree or state proofs.
+     * Returns null if there is none.
+     */
     public @Nullable String maintenanceProblem() {
         return duties.problemOf(Set.of("flush", "erasure", "ledger_tree", "compaction", "proofs"));
     }
 
-    /** Accepts no more proposals because the database is being closed. Waits for a proposal that is being applied. */
+    /**
+     * Rejects all further proposals, because the database is being closed. Waits for any proposal that is being
+     * applied.
+     */
     public void stop() {
         stopped = true;
         index.stopWaiting();
@@ -430,7 +470,10 @@ public final class LedgerState implements OpenLedger {
         }
     }
 
-    /** The erased values of a read-only database. Another process may have erased more than those that are known. */
+    /**
+     * The erased values as seen by a read-only database. The writing process may have erased more than {@code known}
+     * reports, which a refresh reveals.
+     */
     private record FollowedErasures(Refresher refresher, ErasedValues known) implements ErasedValues {
         @Override
         public boolean isErased(long sequence) throws IOException {

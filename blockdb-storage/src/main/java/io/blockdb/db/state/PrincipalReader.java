@@ -14,7 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the principals of a view. One of single sign-on gets its real name, until that is erased. */
+/**
+ * Reads the principals in a {@link ReadView}. A single sign-on principal that is stored under a placeholder name is
+ * returned with the name in its identity, unless that identity was erased.
+ */
 public final class PrincipalReader {
     public static final String SIGN_ON_PREFIX = "sso-";
 
@@ -76,7 +79,10 @@ public final class PrincipalReader {
         return null;
     }
 
-    /** The principal that has a name to itself, because it is not of single sign-on; or null. */
+    /**
+     * Returns the active principal that has the given name and no single sign-on identity, or null if there is none.
+     * Only such principals have exclusive use of their name.
+     */
     public static @Nullable Principal ownerOf(List<Account> accounts, String name) {
         return accounts.stream()
                 .filter(account -> account.identity() == null)

@@ -31,10 +31,10 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The database as it was after some number of entries, read at some time. Since the ledger keeps all entries, these two
- * numbers are enough. A view holds no resources and never changes.
+ * A snapshot of the database, defined by an entry count and by the time at which expiry is evaluated. These two numbers
+ * suffice because the ledger keeps all entries, so a view pins no resources.
  *
- * <p>Threading: any thread.
+ * <p>Threading: immutable and thread-safe.
  */
 public final class ReadView {
     private final LedgerState state;
@@ -43,48 +43,50 @@ public final class ReadView {
     /** Entries that have expired at this time are not visible; in microseconds since the Unix epoch. */
     private final long timeMicros;
 
-    /** Damage of the ledger after this view, or null if the view needs nothing from there. */
-    private final @Nullable CorruptionException missing;
+    /** The corruption that hides later entries which this view should include, or null if the view is complete. */
+    private final @Nullable CorruptionException corruption;
 
-    /** Receives the length of a value before it is read from the ledger. */
-    private final IntConsumer announced;
+    /**
+     * Called with the length of each value before it is read from the ledger, so that the caller can reserve memory.
+     */
+    private final IntConsumer valueLengthListener;
 
-    /** Gives revisions their authors and times. Null in a view that the engine reads itself. */
+    /** Supplies the authors and timestamps of revisions. Null in views for the engine's internal reads. */
     private final @Nullable BlockInfoCache blocks;
 
-    public ReadView(LedgerState state, long entries, long timeMicros, @Nullable CorruptionException missing) {
-        this(state, entries, timeMicros, missing, length -> {}, null);
+    public ReadView(LedgerState state, long entries, long timeMicros, @Nullable CorruptionException corruption) {
+        this(state, entries, timeMicros, corruption, length -> {}, null);
     }
 
     private ReadView(
             LedgerState state,
             long entries,
             long timeMicros,
-            @Nullable CorruptionException missing,
-            IntConsumer announced,
+            @Nullable CorruptionException corruption,
+            IntConsumer valueLengthListener,
             @Nullable BlockInfoCache blocks) {
         this.blocks = blocks;
-        this.announced = announced;
+        this.valueLengthListener = valueLengthListener;
         this.state = state;
         this.entries = entries;
         this.timeMicros = timeMicros;
-        this.missing = missing;
+        this.corruption = corruption;
     }
 
-    /** Throws if the answer may be after the damage of the ledger. */
+    /** Throws if this view may lack entries because the ledger is corrupt. */
     public void checkComplete() throws CorruptionException {
-        CorruptionException behind = missing;
-        if (behind != null) {
-            throw LedgerState.unreadable(behind);
+        CorruptionException found = corruption;
+        if (found != null) {
+            throw LedgerState.unreadable(found);
         }
     }
 
     /**
-     * Whether an entry that was found is the final answer even if the ledger is damaged later on. Write-once keys have
-     * only one entry.
+     * Returns whether an entry found in a table is certainly its key's newest. That is so if the view is complete. With
+     * a corrupt ledger it holds only for write-once tables, whose keys have one entry.
      */
     private boolean isFinal(TableName table) {
-        return missing == null || state.catalog().of(table).policy() == TablePolicy.WRITE_ONCE;
+        return corruption == null || state.catalog().of(table).policy() == TablePolicy.WRITE_ONCE;
     }
 
     public long entries() {
@@ -99,24 +101,29 @@ public final class ReadView {
         return timeMicros;
     }
 
-    /** The same view with expired entries visible. */
+    /** Returns a copy of this view in which expired entries are visible. */
     public ReadView withExpired() {
         return at(entries, 0);
     }
 
-    /** A view of another number of entries, at another time. */
+    /**
+     * Returns a copy of this view that contains the first {@code visible} entries, and evaluates expiry at
+     * {@code micros} since the epoch.
+     */
     public ReadView at(long visible, long micros) {
-        return new ReadView(state, visible, micros, missing, announced, blocks);
+        return new ReadView(state, visible, micros, corruption, valueLengthListener, blocks);
     }
 
-    /** The same view with a listener that receives the length of a value before it is read from the ledger. */
+    /**
+     * Returns a copy of this view that passes the length of each value to a listener before reading it from the ledger.
+     */
     public ReadView announcing(IntConsumer listener) {
-        return new ReadView(state, entries, timeMicros, missing, listener, blocks);
+        return new ReadView(state, entries, timeMicros, corruption, listener, blocks);
     }
 
-    /** The same view, whose revisions know their authors and times. */
-    ReadView with(BlockInfoCache known) {
-        return new ReadView(state, entries, timeMicros, missing, announced, known);
+    /** Returns a copy of this view whose revisions look up their authors and timestamps in the given cache. */
+    ReadView with(BlockInfoCache cache) {
+        return new ReadView(state, entries, timeMicros, corruption, valueLengthListener, cache);
     }
 
     @Nullable
@@ -124,12 +131,14 @@ public final class ReadView {
         return blocks;
     }
 
-    /** Whether the view has entries and needs nothing from a damaged part of the ledger. */
+    /**
+     * Returns whether secondary indexes may be used with this view: it has entries, and lacks none through corruption.
+     */
     public boolean canUseIndexes() {
-        return missing == null && entries > 0;
+        return corruption == null && entries > 0;
     }
 
-    /** All tables that were created or have entries, and {@code default}, sorted by name. */
+    /** Returns all user tables that were created or have entries, plus {@code default}, sorted by name. */
     public List<TableInfo> tables() throws IOException {
         TreeMap<TableName, TableInfo> tables = new TreeMap<>();
         try (KeyCursor cursor = cursor(SystemTables.TABLES, KeyRange.all())) {
@@ -153,19 +162,19 @@ public final class ReadView {
         }
     }
 
-    private static void checkServed(TableName table) {
+    private static void checkNotWithheld(TableName table) {
         if (table.isWithheld()) {
             throw new WithheldException(table);
         }
     }
 
     /**
-     * The value of a key, or null if the key is absent.
+     * Returns the value of a key, or null if the key is absent, deleted or expired.
      *
-     * @throws WithheldException if values of the table are never shown
+     * @throws WithheldException if the table's values are secret, as those of {@code _credentials} are
      */
     public byte @Nullable [] get(TableName table, byte[] key) throws IOException {
-        checkServed(table);
+        checkNotWithheld(table);
         Timings timings = state.timings();
         long begin = timings.now();
         IndexHit hit = newest(table, key);
@@ -176,8 +185,8 @@ public final class ReadView {
         if (value.hides(timeMicros)) {
             return null;
         }
-        ValueLocation place = value.place();
-        byte[] bytes = place == null ? value.inlineValue() : placedValue(place, value, hit.sequence());
+        ValueLocation location = value.place();
+        byte[] bytes = location == null ? value.inlineValue() : ledgerValue(location, value, hit.sequence());
         timings.record(Timings.Stage.READ, begin);
         return bytes;
     }
@@ -189,13 +198,16 @@ public final class ReadView {
         }
     }
 
-    /** Sequence of the newest entry of a key, even if it is a delete or has expired; -1 if there is none. */
+    /**
+     * Returns the sequence of a key's newest entry in this view, even if it is a delete or has expired; -1 if there is
+     * none.
+     */
     public long newestSequence(TableName table, byte[] key) throws IOException {
         IndexHit hit = newest(table, key);
         return hit == null ? -1 : hit.sequence();
     }
 
-    /** The newest entry of a key, even if it is a delete or has expired; null if there is none. */
+    /** Returns a key's newest entry in this view, even if it is a delete or has expired; null if there is none. */
     public @Nullable IndexHit newest(TableName table, byte[] key) throws IOException {
         checkKey(key);
         state.index().checkReadable();
@@ -211,13 +223,16 @@ public final class ReadView {
         return state.index().decode(table, key, hit);
     }
 
-    /** The newest revision of a key, or null if the key is absent. */
+    /** Returns the newest revision of a key, or null if the key is absent, deleted or expired. */
     public @Nullable Revision find(TableName table, byte[] key) throws IOException {
-        checkServed(table);
+        checkNotWithheld(table);
         return findAny(table, key);
     }
 
-    /** The newest revision of a credential, or null. Only for comparing; it must never be shown. */
+    /**
+     * Returns the newest revision of a key in {@code _credentials}, or null if there is none. This bypasses the check
+     * for secret tables, so the raw value must never be returned to a client.
+     */
     public @Nullable Revision credential(byte[] key) throws IOException {
         return findAny(SystemTables.CREDENTIALS, key);
     }
@@ -235,14 +250,16 @@ public final class ReadView {
         return found;
     }
 
-    /** Every revision of a key, newest first. */
+    /** Returns all revisions of a key, newest first, including deletes and expired entries. */
     public List<Revision> history(TableName table, byte[] key) throws IOException {
-        checkServed(table);
+        checkNotWithheld(table);
         checkKey(key);
         state.index().checkReadable();
         List<Revision> revisions = new ArrayList<>();
         try (EntryCursor cursor = state.index().cursorAt(table, key)) {
-            for (boolean there = entries > 0 && cursor.seek(key, entries - 1); there; there = cursor.next()) {
+            for (boolean positioned = entries > 0 && cursor.seek(key, entries - 1);
+                    positioned;
+                    positioned = cursor.next()) {
                 if (!isAt(cursor, key)) {
                     break;
                 }
@@ -256,12 +273,19 @@ public final class ReadView {
         return revisions;
     }
 
-    /** A page of the history of a key. Only the page is held in memory. */
+    /**
+     * Returns one page of a key's history, oldest revision first, starting at the sequence {@code from} (inclusive).
+     * The page ends after {@code countMax} revisions or {@code bytesMax} bytes of values. Only the page is held in
+     * memory.
+     */
     public HistoryPage history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException {
         return historyPage(table, key, from, false, countMax, bytesMax);
     }
 
-    /** As {@code Snapshot.reversedHistory}. */
+    /**
+     * Returns one page of a key's history, newest revision first, starting at the sequence {@code from} (inclusive).
+     * The page ends after {@code countMax} revisions or {@code bytesMax} bytes of values.
+     */
     public HistoryPage reversedHistory(TableName table, byte[] key, long from, int countMax, long bytesMax)
             throws IOException {
         return historyPage(table, key, from, true, countMax, bytesMax);
@@ -270,18 +294,18 @@ public final class ReadView {
     private HistoryPage historyPage(
             TableName table, byte[] key, long from, boolean newestFirst, int countMax, long bytesMax)
             throws IOException {
-        checkServed(table);
+        checkNotWithheld(table);
         checkKey(key);
         state.index().checkReadable();
         List<Revision> revisions = new ArrayList<>();
         long next = -1;
         try (EntryCursor cursor = state.index().cursorAt(table, key)) {
-            // The index has the newest entries first, so the other order walks it backwards.
-            boolean there = newestFirst
+            // The index orders a key's entries newest first, so an oldest-first page walks it backwards.
+            boolean positioned = newestFirst
                     ? entries > 0 && from >= 0 && cursor.seek(key, Math.min(from, entries - 1))
                     : entries > from && cursor.seekBefore(key, Math.max(from, 0) - 1);
             long bytes = 0;
-            while (there && isAt(cursor, key) && cursor.sequence() < entries) {
+            while (positioned && isAt(cursor, key) && cursor.sequence() < entries) {
                 if (revisions.size() == countMax || (bytes >= bytesMax && !revisions.isEmpty())) {
                     next = cursor.sequence();
                     break;
@@ -291,7 +315,7 @@ public final class ReadView {
                 byte[] found = revision.value();
                 bytes += found == null ? 0 : found.length;
                 revisions.add(revision);
-                there = newestFirst ? cursor.next() : cursor.previous();
+                positioned = newestFirst ? cursor.next() : cursor.previous();
             }
         }
         if (revisions.isEmpty() || !isFinal(table)) {
@@ -300,20 +324,26 @@ public final class ReadView {
         return new HistoryPage(revisions, next);
     }
 
-    /** A cursor over all revisions of a table, also those after this view. The caller closes it. */
+    /**
+     * Opens an index cursor over all revisions of a table, including those newer than this view. The caller must close
+     * it.
+     */
     public EntryCursor revisions(TableName table) throws IOException {
-        checkServed(table);
+        checkNotWithheld(table);
         state.index().checkReadable();
         checkComplete();
         return state.index().cursor(table);
     }
 
-    /** As {@code Snapshot.forEachRevision}. */
+    /**
+     * Passes the key and sequence of each visible revision in a range to an action, including those of deleted and
+     * expired keys. Stops when the action returns false.
+     */
     public void forEachRevision(TableName table, KeyRange range, BiPredicate<byte[], Long> action) throws IOException {
         byte[] from = range.from();
         try (EntryCursor cursor = revisions(table)) {
-            boolean there = from == null || from.length == 0 ? cursor.first() : cursor.seek(from, Long.MAX_VALUE);
-            for (; there; there = cursor.next()) {
+            boolean positioned = from == null || from.length == 0 ? cursor.first() : cursor.seek(from, Long.MAX_VALUE);
+            for (; positioned; positioned = cursor.next()) {
                 int offset = cursor.keyOffset();
                 byte[] key = Arrays.copyOfRange(cursor.keyArray(), offset, offset + cursor.keyLength());
                 if (!range.contains(key)) {
@@ -331,14 +361,17 @@ public final class ReadView {
                 cursor.keyArray(), cursor.keyOffset(), cursor.keyOffset() + cursor.keyLength(), key, 0, key.length);
     }
 
-    /** A cursor over the present keys of a table. */
+    /** Opens a cursor over the keys in a range that are present in this view. The caller must close it. */
     public KeyCursor cursor(TableName table, KeyRange range) throws IOException {
         return cursor(table, range, done -> {});
     }
 
-    /** As {@link #cursor(TableName, KeyRange)}, and tells {@code work} about the keys that it passes over. */
+    /**
+     * Opens a cursor over the keys in a range that are present in this view. It reports the keys that it examines while
+     * searching forward to {@code work}, which may throw to abort the move.
+     */
     public KeyCursor cursor(TableName table, KeyRange range, IntConsumer work) throws IOException {
-        checkServed(table);
+        checkNotWithheld(table);
         state.index().checkReadable();
         if (!isFinal(table)) {
             checkComplete();
@@ -347,12 +380,15 @@ public final class ReadView {
         return new KeyCursor(this, state.index(), newest, state.index().cursor(table), table, range, work);
     }
 
-    /** The keys of the credentials that begin with a prefix, erased or not, with their newest sequences. */
+    /**
+     * Returns the keys in {@code _credentials} that begin with a prefix, each with its newest sequence. Erased
+     * credentials are included.
+     */
     public Map<byte[], Long> credentials(byte[] prefix) throws IOException {
         Map<byte[], Long> found = new TreeMap<>(Arrays::compareUnsigned);
         state.index().checkReadable();
         try (EntryCursor cursor = state.index().cursor(SystemTables.CREDENTIALS)) {
-            for (boolean there = cursor.seek(prefix, Long.MAX_VALUE); there; there = cursor.next()) {
+            for (boolean positioned = cursor.seek(prefix, Long.MAX_VALUE); positioned; positioned = cursor.next()) {
                 int offset = cursor.keyOffset();
                 byte[] key = Arrays.copyOfRange(cursor.keyArray(), offset, offset + cursor.keyLength());
                 if (key.length < prefix.length || !Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length)) {
@@ -370,7 +406,7 @@ public final class ReadView {
         return value.hides(timeMicros);
     }
 
-    /** Turns an index entry into a revision and reads its value. */
+    /** Converts an index entry into a revision, and reads its value unless it is a delete or erased. */
     public Revision revision(TableName table, byte[] key, long sequence, IndexValue value) throws IOException {
         return read(table, key, sequence, value).in(blocks);
     }
@@ -383,53 +419,69 @@ public final class ReadView {
         if (erasedBy >= 0) {
             return new Revision(table, key, sequence, Revision.State.ERASED, null, value.expiresAt(), erasedBy);
         }
-        ValueLocation place = value.place();
+        ValueLocation location = value.place();
         try {
-            byte[] bytes = place == null ? value.inlineValue() : placedValue(place, value, sequence);
+            byte[] bytes = location == null ? value.inlineValue() : ledgerValue(location, value, sequence);
             return new Revision(table, key, sequence, Revision.State.PRESENT, bytes, value.expiresAt(), -1);
-        } catch (ErasedException justNow) {
+        } catch (ErasedException erasedConcurrently) {
             return new Revision(
-                    table, key, sequence, Revision.State.ERASED, null, value.expiresAt(), justNow.erasureSequence());
+                    table,
+                    key,
+                    sequence,
+                    Revision.State.ERASED,
+                    null,
+                    value.expiresAt(),
+                    erasedConcurrently.erasureSequence());
         }
     }
 
-    /** Reads a value from the ledger. */
-    private byte[] placedValue(ValueLocation place, IndexValue value, long sequence) throws IOException {
-        announce(place);
-        return storedValue(place, value, sequence);
+    /** Reports the length of a value to the listener, and then reads the value from the ledger. */
+    private byte[] ledgerValue(ValueLocation location, IndexValue value, long sequence) throws IOException {
+        announce(location);
+        return storedValue(location, value, sequence);
     }
 
-    /** Must be called before a value is read from the ledger. */
-    void announce(ValueLocation place) {
-        announced.accept(place.valueLength());
+    /**
+     * Reports the length of a value to this view's listener. It must be called before the value is read from the
+     * ledger.
+     */
+    void announce(ValueLocation location) {
+        valueLengthListener.accept(location.valueLength());
     }
 
-    /** Reads a value from the ledger that was announced. */
-    byte[] storedValue(ValueLocation place, IndexValue value, long sequence) throws IOException {
+    /**
+     * Reads a value from the ledger. The caller must have called {@link #announce} for it.
+     *
+     * @throws ErasedException if the value was erased
+     */
+    byte[] storedValue(ValueLocation location, IndexValue value, long sequence) throws IOException {
         if (!value.isSalted()) {
-            return state.ledger().value(place).value();
+            return state.ledger().value(location).value();
         }
         checkNotErased(sequence);
         StoredValue stored;
         try {
-            stored = state.ledger().value(place);
+            stored = state.ledger().value(location);
         } catch (CorruptionException e) {
-            // The value may have been erased during the read, which then sees a mixture of old and new bytes.
+            // The value may have been erased concurrently, in which case the read saw a mixture of old and new bytes.
             checkNotErasedByNow(sequence);
             throw e;
         }
         if (stored.isErased()) {
             checkNotErasedByNow(sequence);
             throw new CorruptionException(
-                    "ledger segment " + place.segment(),
-                    place.offset(),
+                    "ledger segment " + location.segment(),
+                    location.offset(),
                     0,
                     "the value of sequence " + sequence + " is missing, but no entry of _erasures erases it");
         }
         return stored.value();
     }
 
-    /** As {@link #checkNotErased}, also if another process has erased the value. */
+    /**
+     * Throws {@link ErasedException} if a value was erased. A read-only database is refreshed first, to see erasures by
+     * the writing process.
+     */
     private void checkNotErasedByNow(long sequence) throws IOException {
         state.refresh();
         checkNotErased(sequence);
@@ -443,7 +495,8 @@ public final class ReadView {
     }
 
     /**
-     * Sequence of the entry that erased a value, or -1. An erasure affects older views too, because the value is gone.
+     * Returns the sequence of the erasure of the value at {@code sequence}, or -1 if there is none. Erasures newer than
+     * this view count too, because the value is physically gone.
      */
     private long erasedBy(long sequence) throws IOException {
         return state.erasedBy(sequence, state.published().entries() - 1);

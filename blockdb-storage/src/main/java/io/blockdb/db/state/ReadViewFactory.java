@@ -22,9 +22,11 @@ public final class ReadViewFactory {
     }
 
     /**
-     * A view with the height of its newest block.
+     * A snapshot: a {@link ReadView} together with the point in time that it represents.
      *
-     * @param time the time that it shows: the one that was asked for, that of its newest block, or the present
+     * @param height the height of the view's newest block, or -1 if it has none
+     * @param time in microseconds since the epoch: the requested time, the timestamp of the newest block, or the
+     *     current time, depending on how the snapshot was opened
      */
     public record Moment(ReadView view, long height, long time, BlockInfoCache blocks) {
         public Moment with(ReadView other, long micros) {
@@ -32,15 +34,23 @@ public final class ReadViewFactory {
         }
     }
 
-    /** As {@code BlockDb.snapshot}. */
+    /** Returns a snapshot of all published entries, at the current time. */
     public Moment present() {
-        VisibilityTracker.PublishedState seen = state.published();
+        VisibilityTracker.PublishedState published = state.published();
         long now = clock.micros();
         return new Moment(
-                new ReadView(state, seen.entries(), now, state.damage()).with(blocks), seen.blocks() - 1, now, blocks);
+                new ReadView(state, published.entries(), now, state.damage()).with(blocks),
+                published.blocks() - 1,
+                now,
+                blocks);
     }
 
-    /** As {@code BlockDb.snapshotAt}. */
+    /**
+     * Returns a snapshot of the state just after the block with the given height. Entries that have expired by now are
+     * hidden.
+     *
+     * @throws IllegalArgumentException if there is no such block
+     */
     public Moment at(long height) throws IOException {
         BlockInfo block = blocks.at(height);
         return new Moment(
@@ -50,11 +60,16 @@ public final class ReadViewFactory {
                 blocks);
     }
 
-    /** As {@code BlockDb.snapshotAtSequence}. */
+    /**
+     * Returns a snapshot of the entries with a sequence below {@code entries}. Entries that have expired by now are
+     * hidden.
+     *
+     * @throws IllegalArgumentException if {@code entries} is negative, or the ledger has fewer entries
+     */
     public Moment atSequence(long entries) throws IOException {
-        long seen = state.published().entries();
-        if (entries < 0 || entries > seen) {
-            throw new IllegalArgumentException("there are " + seen + " entries, not " + entries);
+        long published = state.published().entries();
+        if (entries < 0 || entries > published) {
+            throw new IllegalArgumentException("there are " + published + " entries, not " + entries);
         }
         ReadView view = new ReadView(state, entries, clock.micros(), null).with(blocks);
         BlockInfo block = entries == 0 ? null : blocks.of(entries - 1);
@@ -63,19 +78,24 @@ public final class ReadViewFactory {
                 : new Moment(view, block.height(), block.timestamp(), blocks);
     }
 
-    /** As {@code BlockDb.snapshotAtTime}. */
+    /**
+     * Returns a snapshot of the state just after the last block whose timestamp is at or before {@code micros} since
+     * the epoch. Entries that have expired by now are hidden.
+     *
+     * @throws IllegalArgumentException if the time is in the future, or before the first block
+     */
     public Moment atTime(long micros) throws IOException {
-        VisibilityTracker.PublishedState seen = state.published();
-        if (micros >= seen.timestamp()) {
+        VisibilityTracker.PublishedState published = state.published();
+        if (micros >= published.timestamp()) {
             state.requireWhole();
         }
-        if (micros > Math.max(clock.micros(), seen.timestamp())) {
+        if (micros > Math.max(clock.micros(), published.timestamp())) {
             throw new IllegalArgumentException(
                     TimeText.of(micros) + " has not come yet: it is " + TimeText.of(clock.micros()));
         }
-        long height = newestAt(seen.blocks(), micros);
+        long height = newestAt(published.blocks(), micros);
         if (height < 0) {
-            String first = seen.blocks() == 0
+            String first = published.blocks() == 0
                     ? ""
                     : ": its first block was written at "
                             + TimeText.of(blocks.at(0).timestamp());
@@ -85,18 +105,21 @@ public final class ReadViewFactory {
         return moment.with(moment.view(), micros);
     }
 
-    /** The height of the last block that is not later than a time, or -1. The times of blocks never go back. */
+    /**
+     * Returns the height of the last of the first {@code count} blocks whose timestamp is at or before {@code micros},
+     * or -1 if there is none. This is a binary search, since block timestamps never decrease.
+     */
     private long newestAt(long count, long micros) throws IOException {
-        long known = -1;
-        long behind = count;
-        while (behind - known > 1) {
-            long middle = (known + behind) >>> 1;
+        long low = -1;
+        long high = count;
+        while (high - low > 1) {
+            long middle = (low + high) >>> 1;
             if (blocks.at(middle).timestamp() <= micros) {
-                known = middle;
+                low = middle;
             } else {
-                behind = middle;
+                high = middle;
             }
         }
-        return known;
+        return low;
     }
 }

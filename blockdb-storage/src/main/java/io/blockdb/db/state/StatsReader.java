@@ -19,9 +19,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects {@link Stats} from the parts of an open database.
+ * Collects {@link Stats} from the ledger, the index and the data directory of an open database.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class StatsReader {
     private final DataDirectory directory;
@@ -49,15 +49,15 @@ public final class StatsReader {
         Ledger ledger = state.ledger();
         LedgerPoint head = ledger.head();
         LedgerId id = state.ledgerId();
-        IndexState parts = state.index().state();
-        IndexVersion version = parts.tables().version();
+        IndexState indexState = state.index().state();
+        IndexVersion version = indexState.tables().version();
         List<Integer> perLevel = new ArrayList<>();
         for (int level = 0; level < IndexVersion.LEVELS; level++) {
             perLevel.add(version.level(level).size());
         }
-        long memtableEntries = parts.active().entryCount();
-        long memtableBytes = parts.active().memoryBytes();
-        for (IndexState.FrozenMemtable frozen : parts.frozen()) {
+        long memtableEntries = indexState.active().entryCount();
+        long memtableBytes = indexState.active().memoryBytes();
+        for (IndexState.FrozenMemtable frozen : indexState.frozen()) {
             memtableEntries += frozen.memtable().entryCount();
             memtableBytes += frozen.memtable().memoryBytes();
         }
@@ -78,7 +78,7 @@ public final class StatsReader {
                 ledger.fileStats().segments(),
                 use.index(),
                 perLevel,
-                1 + parts.frozen().size(),
+                1 + indexState.frozen().size(),
                 memtableEntries,
                 memtableBytes,
                 maintenance == null ? 0 : maintenance.flushes(),

@@ -13,56 +13,67 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the values that a {@link KeyCursor} will probably need next from the ledger, in batches. A second cursor runs
- * ahead to find their places. It only guesses: the first cursor decides what is shown, and reports failures.
+ * Reads ahead for a {@link KeyCursor}: fetches the values that the scan will probably need next from the ledger, in
+ * batches. A second index cursor runs ahead to find their locations. This is only speculative, so the {@link KeyCursor}
+ * still decides what is returned, and reports any failure.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class ValuePrefetcher implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ValuePrefetcher.class);
 
-    /** Limits the walk over revisions and keys that are not shown. */
+    /**
+     * The most index entries examined per read-ahead. It bounds the time spent on old revisions and on deleted keys.
+     */
     private static final int STEPS_MAX = 4 * ValueBatch.VALUES_MAX;
 
     private final long entries;
     private final long timeMicros;
-    private final EntryCursor scout;
+    private final EntryCursor lookahead;
     private final byte @Nullable [] end;
     private final ValueBatch batch;
-    private final ValueLocation[] places = new ValueLocation[ValueBatch.VALUES_MAX];
+    private final ValueLocation[] locations = new ValueLocation[ValueBatch.VALUES_MAX];
     private boolean failed;
 
     /**
-     * @param scout over the entries of the table; closed together with this
-     * @param end the first key after the range, or null
-     * @param entries the first sequence that the first cursor does not see
-     * @param timeMicros the time at which it reads
+     * Creates a prefetcher for one scan.
+     *
+     * @param lookahead a second index cursor over the table, which {@link #close} closes
+     * @param end the exclusive upper bound of the scan's key range, or null if it has none
+     * @param entries the first sequence that the scan does not see
+     * @param timeMicros the time at which the scan evaluates expiry
      */
-    ValuePrefetcher(ValueBatch batch, EntryCursor scout, byte @Nullable [] end, long entries, long timeMicros) {
+    ValuePrefetcher(ValueBatch batch, EntryCursor lookahead, byte @Nullable [] end, long entries, long timeMicros) {
         this.entries = entries;
         this.timeMicros = timeMicros;
-        this.scout = scout;
+        this.lookahead = lookahead;
         this.end = end;
         this.batch = batch;
     }
 
-    /** The value of the entry at which the first cursor is, or null if the caller must read it. */
-    byte @Nullable [] value(byte[] key, long sequence, ValueLocation place) throws IOException {
-        if (!failed && !batch.reaches(place)) {
+    /**
+     * Returns the value of the scan's current entry, and first reads a new batch of values if necessary. Returns null
+     * if the caller must read the value itself.
+     */
+    byte @Nullable [] value(byte[] key, long sequence, ValueLocation location) throws IOException {
+        if (!failed && !batch.reaches(location)) {
             try {
-                batch.read(places, findPlaces(key, sequence, places.length, true));
+                batch.read(locations, findLocations(key, sequence, locations.length, true));
             } catch (IOException e) {
                 fail(e);
             }
         }
-        return batch.reaches(place) ? batch.take() : null;
+        return batch.reaches(location) ? batch.take() : null;
     }
 
-    /** Starts the disk's reads for some values, from the entry at which the first cursor is. Returns their number. */
-    int prefetch(DiskPrefetcher disk, byte[] key, long sequence, int most) {
+    /**
+     * Starts asynchronous disk reads for up to {@code max} values, beginning with the scan's current entry. Returns the
+     * number of values.
+     */
+    int prefetch(DiskPrefetcher disk, byte[] key, long sequence, int max) {
         try {
-            int count = failed ? 0 : findPlaces(key, sequence, most, false);
-            disk.start(places, count);
+            int count = failed ? 0 : findLocations(key, sequence, max, false);
+            disk.start(locations, count);
             return count;
         } catch (IOException e) {
             fail(e);
@@ -75,13 +86,16 @@ final class ValuePrefetcher implements AutoCloseable {
         LOG.debug("this cursor reads no more values ahead", cause);
     }
 
-    /** Collects the places of the next values, from an entry on, and returns their number. */
-    private int findPlaces(byte[] key, long sequence, int most, boolean forBatch) throws IOException {
-        boolean there = (scout.valid() && scout.sequence() == sequence) || scout.seek(key, sequence);
+    /**
+     * Fills {@link #locations} with the ledger locations of up to {@code max} visible values, beginning at the given
+     * entry. Returns how many were found.
+     */
+    private int findLocations(byte[] key, long sequence, int max, boolean forBatch) throws IOException {
+        boolean positioned = (lookahead.valid() && lookahead.sequence() == sequence) || lookahead.seek(key, sequence);
         byte[] last = {};
         int count = 0;
-        for (int steps = 0; there && steps < STEPS_MAX; steps++, there = scout.next()) {
-            EntryCursor entry = scout.source();
+        for (int steps = 0; positioned && steps < STEPS_MAX; steps++, positioned = lookahead.next()) {
+            EntryCursor entry = lookahead.source();
             int from = entry.keyOffset();
             if (entry.sequence() >= entries
                     || Arrays.equals(entry.keyArray(), from, from + entry.keyLength(), last, 0, last.length)) {
@@ -89,13 +103,13 @@ final class ValuePrefetcher implements AutoCloseable {
             }
             last = last.length == entry.keyLength() ? last : new byte[entry.keyLength()];
             KeyBytes.copy(entry.keyArray(), from, last, 0, last.length);
-            if (count == most || (end != null && Arrays.compareUnsigned(last, end) >= 0)) {
+            if (count == max || (end != null && Arrays.compareUnsigned(last, end) >= 0)) {
                 break;
             }
             IndexValue value = IndexValue.decode(entry);
-            ValueLocation place = value.place();
-            if (place != null && (!forBatch || ValueBatch.accepts(place)) && !value.hides(timeMicros)) {
-                places[count++] = place;
+            ValueLocation location = value.place();
+            if (location != null && (!forBatch || ValueBatch.accepts(location)) && !value.hides(timeMicros)) {
+                locations[count++] = location;
             }
         }
         return count;
@@ -103,6 +117,6 @@ final class ValuePrefetcher implements AutoCloseable {
 
     @Override
     public void close() {
-        scout.close();
+        lookahead.close();
     }
 }

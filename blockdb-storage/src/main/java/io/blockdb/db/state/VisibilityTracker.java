@@ -10,54 +10,70 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks how much of the ledger readers see. An applied proposal becomes visible when it is published.
+ * Tracks how much of the ledger is visible to readers. An applied proposal stays invisible until it is
+ * <i>published</i>.
  *
- * <p>Threading: changed under the engine's commit lock. {@link #published} and the listener methods may be called from
- * any thread.
+ * <p>Threading: modified only under the commit lock. Any thread may call {@link #published} and the listener methods.
  */
 public final class VisibilityTracker {
     private final LsmIndex index;
 
     /** Applied proposals that are not published yet, oldest first. */
-    private final Deque<PendingProposal> waiting = new ArrayDeque<>();
+    private final Deque<PendingProposal> unpublished = new ArrayDeque<>();
 
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile PublishedState published;
 
     /**
-     * What readers see.
+     * The prefix of the ledger that is visible to readers, as a count of entries and of blocks.
      *
-     * @param timestamp time of the newest block
+     * @param timestamp the timestamp of the newest visible block, in microseconds since the epoch; 0 if there is none
      */
     public record PublishedState(long entries, long blocks, long timestamp) {}
 
-    /** @param head end of the ledger after the proposal, or null if the ledger has no block */
+    /**
+     * A proposal that is applied but not yet visible to readers.
+     *
+     * @param head the end of the ledger after the proposal, or null if the ledger has no block
+     */
     private record PendingProposal(
             Position position, @Nullable LedgerPoint head) {}
 
-    /** @param seen the end of what readers see at first, or null if there is no block */
-    VisibilityTracker(LsmIndex index, @Nullable LedgerPoint seen) {
+    /**
+     * Creates a tracker with no unpublished proposals.
+     *
+     * @param visibleEnd the end of the last block that is visible at first, or null if there is no block
+     */
+    VisibilityTracker(LsmIndex index, @Nullable LedgerPoint visibleEnd) {
         this.index = index;
-        this.published = seen == null
+        this.published = visibleEnd == null
                 ? new PublishedState(0, 0, 0)
-                : new PublishedState(seen.entries(), seen.blocks(), seen.timestamp());
+                : new PublishedState(visibleEnd.entries(), visibleEnd.blocks(), visibleEnd.timestamp());
     }
 
     public PublishedState published() {
         return published;
     }
 
-    /** Adds an applied proposal. */
+    /**
+     * Queues an applied proposal for publication. {@code head} is the end of the ledger after it, or null if there is
+     * no block.
+     */
     public void add(Position position, @Nullable LedgerPoint head) {
-        waiting.add(new PendingProposal(position, head));
+        unpublished.add(new PendingProposal(position, head));
     }
 
-    /** As {@code Engine.publish}. */
+    /**
+     * Makes all applied proposals up to and including a consensus log position visible to readers. If several proposals
+     * share that position, all of them are included.
+     *
+     * @throws IllegalArgumentException if no unpublished proposal has that position
+     */
     public void publish(Position position) {
         PendingProposal last = null;
         int number = 0;
         int through = 0;
-        for (PendingProposal next : waiting) {
+        for (PendingProposal next : unpublished) {
             number++;
             if (next.position().equals(position)) {
                 last = next;
@@ -68,20 +84,20 @@ public final class VisibilityTracker {
             throw new IllegalArgumentException("no applied proposal waits for publication at position " + position);
         }
         for (int i = 0; i < through; i++) {
-            waiting.remove();
+            unpublished.remove();
         }
         LedgerPoint head = last.head();
         assert head == null || head.entries() >= published.entries() : head + " would hide a part of " + published;
-        show(head);
+        makeVisible(head);
     }
 
-    /** Publishes everything up to the end of the ledger. */
+    /** Makes all applied proposals visible to readers, up to {@code head}, the end of the ledger. */
     public void publishAll(@Nullable LedgerPoint head) {
-        waiting.clear();
-        show(head);
+        unpublished.clear();
+        makeVisible(head);
     }
 
-    private void show(@Nullable LedgerPoint head) {
+    private void makeVisible(@Nullable LedgerPoint head) {
         assert index.isCommitter();
         if (head != null && index.erasures().tryPublish(head.entries())) {
             published = new PublishedState(head.entries(), head.blocks(), head.timestamp());
@@ -94,12 +110,10 @@ public final class VisibilityTracker {
 
     /** Forgets the unpublished proposals, because the database is being closed. */
     public void stop() {
-        waiting.clear();
+        unpublished.clear();
     }
 
-    /**
-     * Notifies a listener after every publication, in the committing thread: the listener must neither block nor throw.
-     */
+    /** Adds a listener that runs after every publication, under the commit lock. It must neither block nor throw. */
     public void addListener(Runnable listener) {
         listeners.add(listener);
     }

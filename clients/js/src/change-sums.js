@@ -1,4 +1,5 @@
-// The sums before and after some changes. The console and the page of an evidence file share them, so their figures agree.
+// Sums fields before and after a set of changes. The console and evidence files share this code, so their figures
+// agree.
 
 import { flat } from "./differences.js";
 import { search } from "./find/search.js";
@@ -7,11 +8,14 @@ import { formatDecimal, parseDecimal, plus } from "./find/values.js";
 /** @typedef {{value: Uint8Array | null}} Side */
 
 /**
+ * Returns, for each summed field, its total before the changes, its total after them, and the difference. Also returns
+ * the counts of values that could not be summed (`gaps`), and any mixed currencies.
+ *
  * @param {{key: Uint8Array, before?: Side, after?: Side}[]} changes
- * @param {string} sum the fields, as `find` takes them
+ * @param {string} sum the fields to sum, in the syntax of `find`
  */
 export async function sumChanges(changes, sum) {
-  // A value that fills no column of the CSV is in no sum, such as one that has a field twice.
+  // Leave out a value that cannot be flattened into fields, such as one with a duplicate name, as the CSV export does.
   const usable = (/** @type {Side} */ { value }) => (value && flat(value) ? value : null);
   const sides = /** @type {const} */ (["before", "after"]).map((side) =>
     changes.flatMap((one) => (one[side] ? { key: one.key, value: usable(one[side]) } : [])),

@@ -1,4 +1,4 @@
-// The filter `changedField` of a verified diff. It decides as the server does.
+// Evaluates the `changedField` filter of a verified diff in the client, by the same rules as the server.
 
 import { parseJson, toText } from "./codec.js";
 import { isObject, VALUE_BYTES_MAX } from "./differences.js";
@@ -11,7 +11,7 @@ const NAME = new RegExp(`${PLAIN}+|"(?:[^"]|"")*"(?!")|'(?:[^']|'')*'(?!')`, "gu
 export class ChangedField {
   #path;
 
-  /** @param {string} field */
+  /** @param {string} field a field path, such as `customer.name` */
   constructor(field) {
     const names = field.match(NAME);
     if (names?.join(".") !== field.trim()) {
@@ -23,10 +23,11 @@ export class ChangedField {
   }
 
   /**
-   * Whether a step has changed or removed the field. One that cannot be compared counts, so nothing is hidden.
+   * Returns whether the field differs between two revisions of a record. Values that cannot be compared count as
+   * different, so that the filter hides no change.
    *
    * @param {Entry} old
-   * @param {Entry} [next]
+   * @param {Entry} [next] undefined if the record was deleted or has expired
    */
   differs(old, next) {
     const before = this.#valuesIn(old);
@@ -35,7 +36,8 @@ export class ChangedField {
 
   /**
    * @param {Entry} entry
-   * @returns {string | undefined} the list of the field's values as JSON; undefined if they are unknown
+   * @returns {string | undefined} the field's values in the entry, as a canonical JSON array; undefined if they cannot
+   *     be determined
    */
   #valuesIn({ value }) {
     if (!value || value.length > VALUE_BYTES_MAX) {
@@ -43,11 +45,11 @@ export class ChangedField {
     }
     const first = String.fromCharCode(value.find((byte) => !" \t\r\n".includes(String.fromCharCode(byte))) ?? 0);
     if (first !== "{") {
-      // An array, or a text behind a byte order mark, may have the field.
+      // A JSON array, or text after a byte order mark (0xEF), may contain the field, so its values are unknown.
       return "[\xef".includes(first) ? undefined : "[]";
     }
     try {
-      // A symbol keeps the digits of a number, and is no text.
+      // Parse numbers as symbols, which keep their digits and cannot be confused with strings.
       return sortedJson(valuesAt(parseJson(toText(value), Symbol), this.#path));
     } catch {
       return undefined;
@@ -55,7 +57,11 @@ export class ChangedField {
   }
 }
 
-/** @type {(value: unknown, path: string[]) => unknown[]} It enters the arrays on its way. */
+/**
+ * Returns the values at a field path. An array on the path is searched element by element.
+ *
+ * @type {(value: unknown, path: string[]) => unknown[]}
+ */
 const valuesAt = (value, path) => {
   if (path.length === 0) {
     return [value];
@@ -66,7 +72,11 @@ const valuesAt = (value, path) => {
   return isObject(value) && Object.hasOwn(value, path[0]) ? valuesAt(Reflect.get(value, path[0]), path.slice(1)) : [];
 };
 
-/** @type {(value: unknown) => string} */
+/**
+ * Serialises a value with sorted fields, so that field order does not affect a comparison.
+ *
+ * @type {(value: unknown) => string}
+ */
 const sortedJson = (value) => {
   if (isObject(value)) {
     const fields = Object.entries(value).map((field) => field.map(sortedJson).join(":"));

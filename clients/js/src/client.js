@@ -26,11 +26,12 @@ import { Writes } from "./writes.js";
  */
 
 /**
- * A client of a BlockDB server, or of several that serve the same database. One is enough for a program, and its calls may
- * overlap. It retries without writing twice.
+ * A client for a BlockDB server, or for several servers of the same database. A program needs only one client, and may
+ * make concurrent calls. Failed requests are retried, but never in a way that could write twice.
  *
- * With `keys`, each entry that it returns is proved by its receipt. No receipt proves that a key is absent, that a revision is
- * the newest one, or that a list is complete. The mode `proved` proves these too.
+ * With the option `keys`, the client verifies each returned entry by its receipt (an inclusion proof). A receipt cannot
+ * prove that a key is absent, that a revision is the latest, or that a list is complete. With the option `proved`, the
+ * client checks these too.
  */
 export class BlockDb {
   #http;
@@ -40,7 +41,8 @@ export class BlockDb {
   #reporter;
 
   /**
-   * @param {string | readonly string[]} address such as "http://localhost:8080"
+   * @param {string | readonly string[]} address the URL of the server, such as "http://localhost:8080", or the URLs of
+   *     several
    * @param {Options} [options]
    */
   constructor(address, options = {}) {
@@ -48,7 +50,7 @@ export class BlockDb {
     if (options.fastGet && !options.proved) {
       throw new TypeError("fastGet changes only proved gets: add proved: true, or leave it out");
     }
-    // Keys that are undefined by mistake must not switch the verification off.
+    // Test for the property, not its value: `keys: undefined` must fail rather than silently disable verification.
     const trust =
       "keys" in options || options.proved || options.threshold || options.checkpoints
         ? new Trust(this.#http, options)
@@ -60,6 +62,9 @@ export class BlockDb {
   }
 
   /**
+   * Selects the implementation of a read: state proofs if the client has `proved` and the call verifies, otherwise
+   * plain reads or receipts.
+   *
    * @param {ReadOptions} options
    * @returns {ProvedReads | Reads}
    */
@@ -68,12 +73,13 @@ export class BlockDb {
   }
 
   /**
-   * Resolves when the value is on disk, and with `verify: true` when that is proved. In a write-once table, the same value again gives the first commit.
+   * Writes a value. Resolves once the write is durable and, with `verify: true`, proved to be in the ledger. In a
+   * write-once table, putting a key's existing value again returns the original commit.
    *
    * @param {Bytes} key
    * @param {Value} value
    * @param {PutOptions} [options]
-   * @param {...never} surplus
+   * @param {...never} surplus must be empty; an argument after the options throws a `TypeError`
    * @returns {Promise<Commit>}
    */
   async put(key, value, options = defaultPutOptions(value), ...surplus) {
@@ -81,7 +87,8 @@ export class BlockDb {
   }
 
   /**
-   * Deletes a key of a versioned table. Its history stays. The server refuses if the key is absent.
+   * Deletes a key of a versioned table, and keeps the key's history. The server rejects the delete if the key is
+   * absent.
    *
    * @param {Bytes} key
    * @param {WriteOptions & Pick<Condition, "ifSequence">} [options]
@@ -93,7 +100,7 @@ export class BlockDb {
   }
 
   /**
-   * Writes all operations, or none if one of them is refused.
+   * Writes the operations atomically. If one operation is rejected, none is written.
    *
    * @param {readonly Operation[]} operations
    * @param {WriteOptions} [options]
@@ -108,8 +115,9 @@ export class BlockDb {
   }
 
   /**
-   * Runs a function in a transaction, commits it, and returns the function's result. If the function throws, nothing is
-   * written. After a conflict or a lost connection it runs again, so it must not do anything that cannot be repeated.
+   * Runs `work` in a transaction, commits, and returns the result of `work`. If `work` throws, nothing is written.
+   * After a conflict or a lost connection, `work` runs again in a new transaction, so its side effects must be safe to
+   * repeat.
    *
    * @template T
    * @param {(transaction: Transaction) => T | Promise<T>} work
@@ -123,7 +131,7 @@ export class BlockDb {
   }
 
   /**
-   * Destroys the value of one revision in an erasable table. Erasing it again has no effect. Only admins may.
+   * Destroys the value of one revision in an erasable table. The call is idempotent, and requires admin permissions.
    *
    * @param {Bytes} key
    * @param {EraseOptions & { sequence: number }} options
@@ -135,8 +143,9 @@ export class BlockDb {
   }
 
   /**
-   * As `erase`, for all revisions of a record, or with "older" for all but the newest. If one cannot be erased, none is. After a
-   * failure, repeat the call: it erases what is left, and what was written since. A server of 0.3.0 or older refuses it.
+   * Destroys the values of all revisions of a record or, with "older", of all but the latest. If any of them is not
+   * erasable, none is erased. After a failure, repeat the call: it erases the remaining revisions, including those
+   * written since. Servers up to release 0.3.0 reject this call.
    *
    * @param {Bytes} key
    * @param {EraseOptions & { revisions: "all" | "older" }} options
@@ -148,7 +157,8 @@ export class BlockDb {
   }
 
   /**
-   * Declares an index for `find`, which the server builds in the background. Declaring it again has no effect. Only admins may.
+   * Declares a secondary index for `find`, which the server builds in the background. The call is idempotent, and
+   * requires admin permissions.
    *
    * @param {string} table
    * @param {string} name
@@ -166,7 +176,8 @@ export class BlockDb {
   }
 
   /**
-   * Creates a table. One that exists keeps its rule, and `differences` says what is not as asked.
+   * Creates a table. If the table exists, it keeps its constraint, and the result's `differences` lists the properties
+   * that differ from the requested ones.
    *
    * @param {string} name
    * @param {Pick<Table, "policy"> & { erasable?: boolean; proved?: boolean; require?: string } & CallOptions} options
@@ -180,10 +191,11 @@ export class BlockDb {
   }
 
   /**
-   * Sets what a table requires of later values. Others are refused with the reason `RULE_VIOLATED`. Only admins may.
+   * Sets the constraint (rule) that a table's future values must meet. Writes that violate it are rejected with the
+   * reason `RULE_VIOLATED`. Requires admin permissions.
    *
    * @param {string} name
-   * @param {string} condition as in `find`; empty for no rule
+   * @param {string} condition in the syntax of `find`; empty to remove the constraint
    * @param {CallOptions} [options]
    * @param {...never} surplus
    * @returns {Promise<Table>}
@@ -193,7 +205,7 @@ export class BlockDb {
   }
 
   /**
-   * Sets whether tables that were not created take writes. Only admins may.
+   * Sets whether the server accepts writes to tables that were never created explicitly. Requires admin permissions.
    *
    * @param {boolean} allowed
    * @param {CallOptions} [options]
@@ -205,7 +217,7 @@ export class BlockDb {
   }
 
   /**
-   * Switches the proofs of state of a table on or off. Only admins may.
+   * Enables or disables state proofs for a table. Requires admin permissions.
    *
    * @param {string} name
    * @param {boolean} proved
@@ -219,7 +231,7 @@ export class BlockDb {
   }
 
   /**
-   * The tables, as the server lists them.
+   * Returns the server's list of tables. The list is not verified.
    *
    * @param {CallOptions} [options]
    * @returns {Promise<Table[]>}
@@ -230,7 +242,7 @@ export class BlockDb {
   }
 
   /**
-   * The newest value of a key; undefined if it was never written, was deleted, or has expired.
+   * Returns the entry with a key's latest value, or undefined if the key was never written, is deleted, or has expired.
    *
    * @param {Bytes} key
    * @param {AgedGetOptions} [options]
@@ -242,7 +254,7 @@ export class BlockDb {
   }
 
   /**
-   * The entries of a table in the order of their keys. Pages are fetched as they are needed, and show one moment.
+   * Lists a table's entries in key order. Pages are fetched on demand, and all come from the same snapshot.
    *
    * @param {ScanOptions} [options]
    * @returns {Listing<Entry>}
@@ -253,7 +265,8 @@ export class BlockDb {
   }
 
   /**
-   * The entries whose JSON values meet a condition, as the server finds them. Pages are fetched as in `scan`.
+   * Lists the entries whose JSON values meet a condition, which the server evaluates. Pages are fetched on demand, and
+   * all come from the same snapshot.
    *
    * @param {FindOptions} options
    * @returns {Listing<Entry>}
@@ -264,7 +277,8 @@ export class BlockDb {
   }
 
   /**
-   * Counts and exact sums of the entries that a search finds. They have no proof: with keys, pass `verify: false`.
+   * Groups the entries that meet a condition, and yields each group's count and exact sums. The results cannot be
+   * verified, so a client with `keys` must pass `verify: false`.
    *
    * @param {GroupOptions} options
    * @returns {AsyncGenerator<Group, void>}
@@ -275,7 +289,7 @@ export class BlockDb {
   }
 
   /**
-   * The records that were added, changed, deleted, expired or erased between two moments, in the order of their keys.
+   * Lists the records that were added, changed, deleted, expired or erased between two points in time, in key order.
    *
    * @param {DiffOptions} [options]
    * @returns {Listing<RecordChange>}
@@ -292,7 +306,8 @@ export class BlockDb {
   }
 
   /**
-   * The writes, deletes and erasures of all tables, the newest first. They have no proof: with keys, pass `verify: false`.
+   * Lists the audit trail: the writes, deletes and erasures of all tables, newest first. The list cannot be verified,
+   * so a client with `keys` must pass `verify: false`.
    *
    * @param {ActivityOptions} [options]
    * @returns {Listing<ActivityEntry>}
@@ -306,7 +321,8 @@ export class BlockDb {
   }
 
   /**
-   * Counts these records, and adds up the fields of `sum` before and after. That has no proof: with keys, pass `verify: false`.
+   * Counts the records that `diff` would list, and sums the fields in `sum` before and after the changes. The results
+   * cannot be verified, so a client with `keys` must pass `verify: false`.
    *
    * @param {DiffOptions & {sum?: string}} [options]
    * @returns {Promise<DiffTotals>}
@@ -320,7 +336,8 @@ export class BlockDb {
   }
 
   /**
-   * All revisions of a key with its deletions, the oldest first, or with `reverse` the newest. Pages are fetched as in `scan`.
+   * Lists all revisions of a key, including deletes: oldest first, or with `reverse` newest first. Pages are fetched on
+   * demand.
    *
    * @param {Bytes} key
    * @param {HistoryOptions} [options]
@@ -332,8 +349,8 @@ export class BlockDb {
   }
 
   /**
-   * Follows new entries, each once and in the order of its ledger, also across lost connections. Resolves when it is
-   * connected. To end it, leave the loop, call `return`, or abort the signal.
+   * Opens a change stream, which yields each new entry once and in ledger order, even across reconnects. Resolves once
+   * the stream is connected. To close the stream, leave the loop, call `return`, or abort the signal.
    *
    * @param {WatchOptions} [options]
    * @returns {Promise<AsyncGenerator<Change, void>>}
@@ -344,9 +361,12 @@ export class BlockDb {
   }
 
   /**
-   * The proved entry of a key with this sequence, or its newest one. It may be a deletion, or have expired. Needs keys.
-   * `witnesses` is the text of a policy, whose witnesses must have cosigned the receipt. Each shard has system tables of its
-   * own, and `ledgerId` chooses among them; default: shard 0.
+   * Returns a key's entry with the given `sequence`, or else its latest entry, verified by a receipt. The entry may be
+   * a delete, or have expired. Returns undefined if the server reports no such entry. Requires the client option
+   * `keys`.
+   *
+   * `witnesses` is the text of a witness policy, whose quorum must have cosigned the receipt's checkpoint. `ledgerId`
+   * selects the shard for a system table, since each shard has its own; the default is shard 0.
    *
    * @param {Bytes} key
    * @param {{ table?: string; sequence?: number; witnesses?: string; ledgerId?: string } & VerifiedOptions} [options]
@@ -355,7 +375,8 @@ export class BlockDb {
   async receipt(key, options = {}) {
     checked("receipt", options);
     const { table = "default", sequence, witnesses = "", ledgerId } = options;
-    // A policy that is undefined by mistake must not switch the demand off.
+    // Test for the property, not its value: `witnesses: undefined` must fail rather than silently skip the witness
+    // check.
     const policy =
       "witnesses" in options
         ? await parsePolicy(witnesses).catch((error) => {
@@ -367,7 +388,8 @@ export class BlockDb {
   }
 
   /**
-   * A whole proof of state, after checking it, as `check-state` and `checkState` read it. Needs the mode `proved`.
+   * Fetches and checks a complete state proof, and returns it in the format that `blockdb-cli check-state` and
+   * `checkState` read. Requires the client option `proved`.
    *
    * @param {ProofOptions} [options]
    * @returns {Promise<string>}
@@ -381,7 +403,8 @@ export class BlockDb {
   }
 
   /**
-   * The proof that all of a transaction has happened, after checking it. Needs keys.
+   * Fetches and checks a transaction's bundle, which proves that the transaction committed with exactly the listed
+   * writes. Requires the client option `keys`.
    *
    * @param {string} transactionId
    * @param {VerifiedOptions} [options]
@@ -404,8 +427,9 @@ export class BlockDb {
   }
 
   /**
-   * An evidence file of the record `key`, of all records with `prefix`, of the whole table, or of a `question`. Its
-   * data is checked with the client's keys and checkpoints. Look at `revealedKeys` before you hand it out.
+   * Fetches an evidence file for the record `key`, for all records with `prefix`, for the whole table, or for a query
+   * (`question`). The file's data is checked against the client's keys and remembered checkpoints. Its proofs may
+   * disclose other records' keys, so review `revealedKeys` before sharing the file.
    *
    * @param {EvidenceOptions} [options]
    * @returns {Promise<EvidenceFile>}
@@ -416,7 +440,7 @@ export class BlockDb {
   }
 
   /**
-   * Only the HTML of `evidenceFile`.
+   * Fetches and checks an evidence file like `evidenceFile`, and returns only its HTML.
    *
    * @param {EvidenceOptions} [options]
    * @returns {Promise<string>}
@@ -426,7 +450,8 @@ export class BlockDb {
   }
 
   /**
-   * The newest checkpoint of each ledger, after checking that it continues the remembered one. Needs keys.
+   * Returns the latest checkpoint of each ledger, after checking that it extends the one that the client remembers.
+   * Requires the client option `keys`.
    *
    * @param {CallOptions} [options]
    * @returns {Promise<Checkpoint[]>}
@@ -439,12 +464,13 @@ export class BlockDb {
   }
 
   /**
-   * Calls a route for which the client has no method, and returns the JSON of its answer. Nothing in the answer is proved.
-   * Only a GET is repeated after it may have arrived.
+   * Calls an HTTP route for which the client has no method, and returns the parsed JSON response. The response is not
+   * verified. A request that may have reached the server is retried only if it is a GET.
    *
    * @template [T=unknown]
-   * @param {string} path below /api/v1/, such as "ledger/blocks", or from the root, such as "/health"
-   * @param {RequestOptions & { number?: (literal: string) => unknown }} [given] `number` is as in `Entry.json`; default: `Number`
+   * @param {string} path relative to /api/v1/, such as "ledger/blocks", or absolute, such as "/health"
+   * @param {RequestOptions & { number?: (literal: string) => unknown }} [given] `number` converts the text of each JSON
+   *     number, as in `Entry.json`; the default is `Number`
    * @returns {Promise<T>}
    */
   async request(path, given = {}) {
@@ -453,7 +479,7 @@ export class BlockDb {
   }
 
   /**
-   * Like `request`, but it returns the answer as text.
+   * Calls an HTTP route like `request`, but returns the response body as a string.
    *
    * @param {string} path
    * @param {RequestOptions} [options]
@@ -466,6 +492,8 @@ export class BlockDb {
 }
 
 /**
+ * Builds the call for `request` and `requestText`. Every method except GET counts as a write that is unsafe to repeat.
+ *
  * @param {string} path
  * @param {RequestOptions} options
  * @returns {Call}

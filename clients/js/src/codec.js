@@ -5,8 +5,10 @@ import { base64 } from "./verifier/bytes.js";
 const STRING_OR_NUMBER_OR_COLON = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*|:/g;
 
 /**
+ * Encodes a string as UTF-8. Bytes are returned as a view, without copying.
+ *
  * @param {Bytes} given
- * @param {string} what
+ * @param {string} what names the argument in error messages
  * @returns {Uint8Array}
  */
 export function toBytes(given, what) {
@@ -23,6 +25,8 @@ export function toBytes(given, what) {
 }
 
 /**
+ * Returns a key as a new byte array. Throws a `TypeError` if the key is empty.
+ *
  * @param {Bytes} given
  * @returns {Uint8Array}
  */
@@ -47,6 +51,8 @@ export function toBase64(bytes) {
 }
 
 /**
+ * Decodes UTF-8, and keeps a byte order mark. Throws a `TypeError` if the bytes are not valid UTF-8.
+ *
  * @param {Uint8Array} bytes
  * @returns {string}
  */
@@ -55,7 +61,7 @@ export function toText(bytes) {
 }
 
 /**
- * Compares keys as the server orders them.
+ * Compares two keys in the server's order: lexicographically, as unsigned bytes.
  *
  * @param {Uint8Array} one
  * @param {Uint8Array} other
@@ -67,11 +73,17 @@ export function compare(one, other) {
 }
 
 /**
+ * Converts the text of a JSON number to a JavaScript number. Throws a `RangeError` if significant digits would be lost.
+ *
  * @param {string} literal
  * @returns {number}
  */
 export function exactNumber(literal) {
-  /** @param {string} text */
+  /**
+   * Returns the significant digits of a number's text.
+   *
+   * @param {string} text
+   */
   const digits = (text) => /[1-9](?:\d*[1-9])?/.exec(text.split(/e/i)[0].replace(".", ""))?.[0];
   const number = Number(literal);
   if (digits(String(number)) !== digits(literal)) {
@@ -83,17 +95,18 @@ export function exactNumber(literal) {
 }
 
 /**
- * Like `JSON.parse`, but it loses nothing: `number` converts the text of each number, and a doubled name is refused.
+ * Parses JSON without silent data loss. Unlike `JSON.parse`, it passes the text of each number to `number` for
+ * conversion, and rejects duplicate field names.
  *
  * @param {string} text
  * @param {(literal: string) => unknown} [number]
  * @returns {unknown}
  */
 export function parseJson(text, number = exactNumber) {
-  JSON.parse(text); // The expression below takes only valid JSON apart correctly.
+  JSON.parse(text); // Validate first: the regular expression below tokenises only valid JSON correctly.
   /** @type {string[]} */
   const literals = [];
-  let names = 1; // The reviver also sees the whole text under a name.
+  let names = 1; // Start at 1, because the reviver is also called for the root value.
   const indexed = text.replace(STRING_OR_NUMBER_OR_COLON, (token) => {
     names += token === ":" ? 1 : 0;
     return /^[":]/.test(token) ? token : String(literals.push(token) - 1);
@@ -108,7 +121,10 @@ export function parseJson(text, number = exactNumber) {
   return parsed;
 }
 
-/** A JSON object of an answer. Its methods throw if a field is missing or has another type. */
+/**
+ * Typed access to the fields of a JSON object in a server response. The accessors throw a `TypeError` if a required
+ * field is missing or has the wrong type.
+ */
 export class Fields {
   all;
 
@@ -121,6 +137,8 @@ export class Fields {
   }
 
   /**
+   * Parses a response body, and checks that its field `success` is true.
+   *
    * @param {string} text
    * @param {(literal: string) => unknown} [number]
    * @returns {Fields}
@@ -132,6 +150,8 @@ export class Fields {
   }
 
   /**
+   * Returns the field `name`, or throws if the caller's type check `fits` has failed.
+   *
    * @template T
    * @param {string} name
    * @param {boolean} fits
@@ -153,6 +173,8 @@ export class Fields {
   }
 
   /**
+   * Returns a string field, which must match `form`.
+   *
    * @param {string} name
    * @param {RegExp} [form]
    * @returns {string}
@@ -163,6 +185,8 @@ export class Fields {
   }
 
   /**
+   * Returns a field that must be a non-negative safe integer.
+   *
    * @param {string} name
    * @returns {number}
    */
@@ -187,6 +211,8 @@ export class Fields {
   }
 
   /**
+   * Returns a key or value field as bytes, decoded as the object's field `encoding` specifies.
+   *
    * @param {string} name
    * @returns {Uint8Array}
    */

@@ -1,4 +1,5 @@
-// What has changed between two moments, as the server says. `verified-diff.js` derives the same from evidence.
+// Unverified diffs and activity lists, as the server reports them. `verified-diff.js` derives diffs from proofs
+// instead.
 
 import { fieldChanges } from "./differences.js";
 import { readEntry } from "./entry.js";
@@ -16,13 +17,13 @@ import { KINDS } from "./verifier/question.js";
  */
 
 /**
- * What a function reads from each page.
+ * Fetches the pages of a diff, and yields the items that `read` extracts from each page.
  *
  * @template T
  * @param {Http} http
  * @param {DiffOptions} options
  * @param {(page: Fields) => T[]} read
- * @param {Query} [more]
+ * @param {Query} [more] additional query parameters
  * @param {Paging} [paging]
  * @returns {AsyncGenerator<T, void>}
  */
@@ -32,14 +33,15 @@ export async function* diffPages(http, options, read, more, paging) {
 }
 
 /**
- * The pages of changes or of activity, with the filters that both take.
+ * Fetches the pages of the route "diff" or "activity" with the filters that both accept, and yields the items that
+ * `read` extracts from each page.
  *
  * @template T
  * @param {Http} http
  * @param {string} path
  * @param {DiffOptions} options
  * @param {(page: Fields) => T[]} read
- * @param {Query} more
+ * @param {Query} more the query parameters specific to the route
  * @returns {AsyncGenerator<T, void>}
  */
 async function* filteredPages(http, path, options, read, more, paging = new Paging()) {
@@ -61,13 +63,15 @@ async function* filteredPages(http, path, options, read, more, paging = new Pagi
 }
 
 /**
+ * Yields the audit trail's entries, unverified.
+ *
  * @param {Http} http
  * @param {ActivityOptions} options
  * @param {Paging} paging
  * @returns {AsyncGenerator<ActivityEntry, void>}
  */
 export function activity(http, options, paging) {
-  // An older server refuses these parameters, so their defaults are left out.
+  // Older servers reject these parameters, so omit each one that has its default value.
   const more = {
     reference: options.reference || undefined,
     key_contains: options.keyContains || undefined,
@@ -83,10 +87,16 @@ export function activity(http, options, paging) {
   return filteredPages(http, "activity", options, (page) => page.list("entries").map(read), more, paging);
 }
 
-/** @param {DiffOptions} options */
+/**
+ * Converts a diff's key bounds to the form that a scan takes.
+ *
+ * @param {DiffOptions} options
+ */
 export const keysOf = ({ prefix, fromKey, toKey }) => ({ prefix, from: fromKey, to: toKey });
 
 /**
+ * Yields the changed records as the server reports them, unverified.
+ *
  * @param {Http} http
  * @param {DiffOptions} options
  * @param {Paging} [paging]
@@ -98,6 +108,8 @@ export function plainDiff(http, options, paging) {
 }
 
 /**
+ * Parses one row of a diff or activity response.
+ *
  * @param {Fields} row
  * @returns {RecordChange}
  */
@@ -122,6 +134,8 @@ export function readChange(row, table = "default") {
 }
 
 /**
+ * Fetches the counts and sums of a diff, and adds up the subtotals of all pages.
+ *
  * @param {Http} http
  * @param {DiffOptions & {sum?: string}} options
  * @param {Paging} paging
@@ -149,6 +163,10 @@ export async function diffTotals(http, options, paging) {
   return { ...all, ...(warnings.length > 0 && { warnings }), ...(breaks.length > 0 && { breaks }) };
 }
 
-/** @type {(one: string, other?: string) => string} */
+/**
+ * Adds two decimal strings exactly.
+ *
+ * @type {(one: string, other?: string) => string}
+ */
 const addDecimals = (one, other = "0") =>
   formatDecimal([one, other].flatMap((text) => parseDecimal(text) ?? []).reduce(plus));

@@ -1,4 +1,5 @@
-// Compares two JSON values: field by field for programs, and with arrays as lists for people.
+// Compares two JSON values. `fieldChanges` is for programs, and compares arrays as a whole. `differences` is for
+// display, and compares arrays element by element.
 
 import { parseJson, toText } from "./codec.js";
 import { writtenName } from "./find/fields.js";
@@ -6,27 +7,33 @@ import { writtenName } from "./find/fields.js";
 /**
  * @import { FieldChange } from "./types.js"
  * @typedef {object} Difference
- * @property {string} place such as `lines[2].price`. Positions begin with 1. Only a removed element has its old position
- * @property {string} [before] its JSON in the first value, unless that lacks it
- * @property {string} [after] its JSON in the second value, unless that lacks it
+ * @property {string} place the path, such as `lines[2].price`. Array indexes begin at 1, and refer to the second value,
+ *     except that of a removed element
+ * @property {string} [before] the JSON at that path in the first value; undefined if absent
+ * @property {string} [after] the JSON at that path in the second value; undefined if absent
  */
 
-// Beyond these limits an array is shown whole, as on the command line.
+// An array that exceeds one of the next three limits is shown whole instead of element by element, as in the CLI.
 const COMPARISONS_MAX = 250_000;
 const ELEMENTS_MAX = 1000;
 const ARRAY_NAME_LENGTH_MAX = 128;
 
 export const VALUE_BYTES_MAX = 128 << 10;
 
-/** Each name repeats those around it, so all names can be much longer than the value. */
+/**
+ * Limits the total length of a flattened object's field paths. Each path repeats its parents' names, so the total can
+ * far exceed the size of the value.
+ */
 const NAMES_MAX = 4 * VALUE_BYTES_MAX;
 
 /**
- * The fields in which two JSON objects differ, sorted by name. Arrays are compared as a whole, and numbers as they are written.
+ * Returns the fields in which two JSON objects differ, sorted by path. Arrays are compared as a whole, and numbers by
+ * their text, so 1.0 differs from 1.
  *
  * @param {Uint8Array | null} [before]
  * @param {Uint8Array | null} [after]
- * @returns {FieldChange[] | undefined} undefined unless both are JSON objects of at most 128 KiB that have no field twice
+ * @returns {FieldChange[] | undefined} undefined unless both values are JSON objects of at most 128 KiB without
+ *     duplicate field names
  */
 export function fieldChanges(before, after) {
   const [first, second] = [before, after].map((value) =>
@@ -42,7 +49,8 @@ export function fieldChanges(before, after) {
 }
 
 /**
- * The JSON of the innermost fields of an object, by their names.
+ * Flattens a JSON object into a map from each leaf field's dotted path to its JSON text. Returns undefined if the value
+ * is not a JSON object, has a duplicate field name, or has paths longer than `NAMES_MAX` in total.
  *
  * @param {Uint8Array} value
  */
@@ -59,7 +67,7 @@ export function flat(value) {
       return names <= NAMES_MAX && (isBranch ? add(inner, `${field}.`) : fields.set(field, jsonOf(inner)));
     });
   try {
-    // A symbol keeps the digits of a number, and is no text.
+    // Parse numbers as symbols, which keep their digits and cannot be confused with strings.
     const parsed = parseJson(toText(value), Symbol);
     return isObject(parsed) && add(parsed, "") ? fields : undefined;
   } catch {
@@ -73,7 +81,11 @@ export function flat(value) {
  */
 export const isObject = (value) => typeof value === "object" && value !== null && !Array.isArray(value);
 
-/** @type {(value: unknown) => string} The compact JSON of a value whose numbers are symbols. */
+/**
+ * Serialises a value as compact JSON. Numbers must be symbols whose description is the number's text.
+ *
+ * @type {(value: unknown) => string}
+ */
 const jsonOf = (value) => {
   if (Array.isArray(value)) {
     return `[${value.map(jsonOf)}]`;
@@ -85,11 +97,12 @@ const jsonOf = (value) => {
 };
 
 /**
- * The stretches in which two lists differ, by their longest common subsequence. None if they differ over too long a stretch.
+ * Diffs two lists by their longest common subsequence, and yields each hunk. Yields nothing if the differing region
+ * exceeds `COMPARISONS_MAX` or `ELEMENTS_MAX`.
  *
  * @param {string[]} old
  * @param {string[]} now
- * @returns {Generator<{removed: number[], added: number[]}>} indexes
+ * @returns {Generator<{removed: number[], added: number[]}>} the indexes of the hunk's elements in `old` and in `now`
  */
 function* edits(old, now) {
   let [start, oldEnd, nowEnd] = [0, old.length, now.length];
@@ -124,12 +137,16 @@ function* edits(old, now) {
   }
 }
 
-/** @type {(place: string, old: unknown[], now: unknown[]) => Generator<Difference>} */
+/**
+ * Yields the differences between the elements of two arrays at the path `place`.
+ *
+ * @type {(place: string, old: unknown[], now: unknown[]) => Generator<Difference>}
+ */
 function* compareLists(place, old, now) {
   const [before, after] = [old.map(jsonOf), now.map(jsonOf)];
   const at = (/** @type {number} */ index) => `${place}[${index + 1}]`;
   for (const { removed, added } of edits(before, after)) {
-    // Only if as many elements came as went is it clear which one became which.
+    // Removed and added elements can be paired as modifications only if there are equally many of each.
     if (removed.length !== added.length) {
       yield* removed.map((i) => ({ place: at(i), before: before[i] }));
       yield* added.map((j) => ({ place: at(j), after: after[j] }));
@@ -146,7 +163,12 @@ function* compareLists(place, old, now) {
 /** @param {unknown} value */
 const fieldsOf = (value) => new Map(isObject(value) ? Object.entries(value) : []);
 
-/** @type {(place: string, old: unknown, now: unknown, inList: boolean) => Generator<Difference>} */
+/**
+ * Yields the differences between the fields of two objects at the path `place`. A non-object has no fields. `inList`
+ * says that the objects are inside an array.
+ *
+ * @type {(place: string, old: unknown, now: unknown, inList: boolean) => Generator<Difference>}
+ */
 function* compareFields(place, old, now, inList) {
   const [before, after] = [old, now].map(fieldsOf);
   for (const name of new Set([...after.keys(), ...before.keys()])) {
@@ -154,7 +176,12 @@ function* compareFields(place, old, now, inList) {
   }
 }
 
-/** @type {typeof compareFields} A missing field is undefined. An array within a list is compared as a whole. */
+/**
+ * Yields the differences between two values at the path `place`. Undefined stands for a missing field. An array inside
+ * another array is compared as a whole.
+ *
+ * @type {typeof compareFields}
+ */
 function* compareValues(place, old, now, inList) {
   const [before, after] = [old, now].map((one) => (one === undefined || fieldsOf(one).size ? undefined : jsonOf(one)));
   if (before !== after) {
@@ -166,15 +193,17 @@ function* compareValues(place, old, now, inList) {
 }
 
 /**
- * The places in which two values differ, in the order of the second. Arrays are compared as lists.
+ * Returns the paths at which two JSON values differ, in the field order of `after`. Arrays are compared element by
+ * element.
  *
  * @param {Uint8Array} before
  * @param {Uint8Array} after
- * @returns {Difference[] | undefined} undefined unless both are JSON objects, or both arrays, without a field twice
+ * @returns {Difference[] | undefined} undefined unless the values are both JSON objects or both arrays, without
+ *     duplicate field names
  */
 export function differences(before, after) {
   try {
-    // A symbol keeps the digits of a number, and is no text.
+    // Parse numbers as symbols, which keep their digits and cannot be confused with strings.
     const [old, now] = [before, after].map((value) => parseJson(toText(value), Symbol));
     if (isObject(old) && isObject(now)) {
       return [...compareFields("", old, now, false)];

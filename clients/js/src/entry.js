@@ -7,8 +7,9 @@ import { equal } from "./verifier/bytes.js";
  */
 
 /**
- * @typedef {Omit<Entry, "keyText" | "text" | "json">} Data
- * @typedef {Pick<Data, "table" | "key" | "value" | "deleted" | "sequence"> & Partial<Data>} Facts
+ * @typedef {Omit<Entry, "keyText" | "text" | "json">} Data the properties of an entry
+ * @typedef {Pick<Data, "table" | "key" | "value" | "deleted" | "sequence"> & Partial<Data>} Facts the properties from
+ *     which an entry is constructed
  */
 
 /** One revision of a key. Times are microseconds since the Unix epoch. */
@@ -17,34 +18,72 @@ export class Entry {
   table;
   /** @readonly @type {Uint8Array} */
   key;
-  /** Null for a deletion, and if the value was erased or left out. @readonly @type {Uint8Array | null} */
+  /**
+   * The value; null for a delete, and if the value was erased or the server omitted it.
+   *
+   * @readonly
+   * @type {Uint8Array | null}
+   */
   value;
   /** @readonly @type {boolean} */
   deleted;
-  /** The entry's number in its ledger; -1 for a write of the open transaction. @readonly @type {number} */
+  /**
+   * The entry's sequence number in its ledger; -1 for an uncommitted write of the current transaction.
+   *
+   * @readonly
+   * @type {number}
+   */
   sequence;
-  /** @readonly @type {number | undefined} */
+  /**
+   * The expiry time in microseconds since the Unix epoch; undefined if the value never expires.
+   *
+   * @readonly
+   * @type {number | undefined}
+   */
   expiresAt;
   /**
-   * A proved entry has the ledger, the block, the author and, from a receipt, the time. Others have what the server has sent.
+   * The id of the entry's ledger. A verified entry always has `ledgerId`, `height` and `author`, and also `timestamp`
+   * if its proof is a receipt. An unverified entry has only those that the server sent.
    *
-   * @readonly @type {string | undefined}
+   * @readonly
+   * @type {string | undefined}
    */
   ledgerId;
-  /** @readonly @type {number | undefined} */
+  /**
+   * The height of the entry's block.
+   *
+   * @readonly
+   * @type {number | undefined}
+   */
   height;
-  /** @readonly @type {number | undefined} */
+  /**
+   * The time of the entry's block, in microseconds since the Unix epoch.
+   *
+   * @readonly
+   * @type {number | undefined}
+   */
   timestamp;
-  /** `parseAuthor` finds the end user in it. @readonly @type {string | undefined} */
+  /**
+   * The author as recorded in the ledger. `parseAuthor` splits it into principal, end user and reference.
+   *
+   * @readonly
+   * @type {string | undefined}
+   */
   author;
   /**
-   * Of a verified entry: why it has a value or none. "erased" is proved by the ledger. "withheld" means that the server gives
-   * neither the value nor such a proof.
+   * Says why a verified entry has or lacks a value; undefined for an unverified entry. "erased" means that the ledger
+   * proves an erasure. "withheld" means that the server sent neither the value nor such a proof.
    *
-   * @readonly @type {"present" | "deleted" | "erased" | "withheld" | undefined}
+   * @readonly
+   * @type {"present" | "deleted" | "erased" | "withheld" | undefined}
    */
   state;
-  /** Present exactly if the client has verified the entry. @readonly @type {Proof | undefined} */
+  /**
+   * The proof with which the client verified the entry; undefined if the entry is unverified.
+   *
+   * @readonly
+   * @type {Proof | undefined}
+   */
   proof;
 
   /** @param {Facts} facts */
@@ -64,7 +103,7 @@ export class Entry {
   }
 
   /**
-   * The key as text. Throws if it is not UTF-8.
+   * Returns the key as a string. Throws a `TypeError` if the key is not UTF-8.
    *
    * @returns {string}
    */
@@ -73,7 +112,7 @@ export class Entry {
   }
 
   /**
-   * The value as text. Throws if there is none, or if it is not UTF-8.
+   * Returns the value as a string. Throws a `TypeError` if the entry has no value, or if the value is not UTF-8.
    *
    * @returns {string}
    */
@@ -85,11 +124,11 @@ export class Entry {
   }
 
   /**
-   * The value as JSON. Throws a `RangeError` if a number would lose digits.
+   * Parses the value as JSON. By default, throws a `RangeError` if a number would lose digits.
    *
    * @template [T=unknown]
-   * @param {(literal: string) => unknown} [number] converts the text of each number instead, such as `JsonNumber.of`, `String` or
-   *   `(text) => new Decimal(text)`
+   * @param {(literal: string) => unknown} [number] a custom converter for the text of each number, such as
+   *     `JsonNumber.of`, `String` or `(text) => new Decimal(text)`
    * @returns {T}
    */
   json(number) {
@@ -98,10 +137,11 @@ export class Entry {
 }
 
 /**
- * Reads an entry of an answer. `known` has what the answer says elsewhere, or does not say.
+ * Parses an entry in a server response.
  *
  * @param {Fields} fields
- * @param {Pick<Facts, "table"> & Partial<Facts>} known
+ * @param {Pick<Facts, "table"> & Partial<Facts>} known the properties that come from the request or from elsewhere in
+ *     the response
  * @returns {Entry}
  */
 export function readEntry(fields, known) {
@@ -120,7 +160,8 @@ export function readEntry(fields, known) {
 }
 
 /**
- * Reads the answer to a get, which must be about the key that was asked for.
+ * Parses the response to a get. Throws if the response is for another table or key than the requested one, or has no
+ * value.
  *
  * @param {Fields} fields
  * @param {Pick<Facts, "table" | "key"> & Partial<Facts>} asked

@@ -3,16 +3,20 @@
  * @import { Checkpoint } from "./verifier/checkpoint.js"
  */
 
-/** The base of the client's errors. A wrong argument causes a `TypeError` instead. */
+/** The base class of the client's errors. Invalid arguments cause a `TypeError` instead. */
 export class BlockDbError extends Error {
   name = "BlockDbError";
   /**
-   * The name that the server gives the error, such as `DuplicateKey`. The client's own errors have names of their own.
+   * The error code: either the server's, such as `DuplicateKey`, or one of the client's own, such as `Unreachable`.
    *
    * @readonly
    */
   code;
-  /** Whether the call can be made again without writing twice. That does not say that it will succeed. @readonly */
+  /**
+   * Whether the call can be repeated without the risk of writing twice. It does not mean that a retry will succeed.
+   *
+   * @readonly
+   */
   retrySafe;
 
   /**
@@ -29,28 +33,65 @@ export class BlockDbError extends Error {
 }
 
 /**
- * The server has refused the call, and nothing was written. The code is `HTTP` if the server lacks the route, or if another
- * program has answered a read.
+ * The server rejected the call, and nothing was written. `code` is `HTTP` if the server lacks the route, or if the
+ * response to a read came from another program, such as a proxy.
  */
 export class RefusedError extends BlockDbError {
   name = "RefusedError";
-  /** @readonly */
+  /**
+   * The HTTP status code.
+   *
+   * @readonly
+   */
   status;
-  /** The rule that has refused a write, such as `CONDITION_FAILED`. @readonly */
+  /**
+   * The specific reason for the rejection, such as `CONDITION_FAILED`, if the server gave one.
+   *
+   * @readonly
+   */
   reason;
-  /** The indexes of the operations of a batch that caused the refusal. @readonly */
+  /**
+   * The indexes of the batch operations that caused the rejection.
+   *
+   * @readonly
+   */
   operations;
-  /** The sequence of the newest revision, if a condition has failed and the key is present. @readonly */
+  /**
+   * The sequence of the key's latest revision, if a write condition failed and the key is present.
+   *
+   * @readonly
+   */
   currentSequence;
-  /** The names of the sheets, if the import of a workbook was refused. @readonly */
+  /**
+   * The workbook's sheet names, if the import of a workbook was rejected.
+   *
+   * @readonly
+   */
   sheets;
-  /** If a key is absent from a past state: that its record has expired since. @readonly */
+  /**
+   * Warnings for a historical read that did not find its key, such as that the record has expired since.
+   *
+   * @readonly
+   */
   warnings;
-  /** If a historical read finds no such key: the breaks in which it may have been lost. @readonly */
+  /**
+   * For a historical read that did not find its key: descriptions of the recording gaps in which a write to the key may
+   * have been missed.
+   *
+   * @readonly
+   */
   breaks;
-  /** How many milliseconds the server asks to wait. @readonly */
+  /**
+   * The delay in milliseconds that the server requested before a retry (`Retry-After`), if any.
+   *
+   * @readonly
+   */
   retryAfter;
-  /** Whether the answer is not BlockDB's, such as the error page of a proxy. @readonly */
+  /**
+   * Whether the response came from something other than BlockDB, such as a proxy's error page.
+   *
+   * @readonly
+   */
   foreign;
 
   /** @param {Problem} problem */
@@ -68,7 +109,7 @@ export class RefusedError extends BlockDbError {
   }
 }
 
-/** No server has answered, and nothing was written. */
+/** No server responded, and nothing was written. */
 export class UnreachableError extends BlockDbError {
   name = "UnreachableError";
 
@@ -81,7 +122,7 @@ export class UnreachableError extends BlockDbError {
   }
 }
 
-/** An answer does not follow the protocol. */
+/** A response violates the protocol. */
 export class MalformedAnswerError extends BlockDbError {
   name = "MalformedAnswerError";
 
@@ -94,12 +135,24 @@ export class MalformedAnswerError extends BlockDbError {
   }
 }
 
-/** A write may have been done, or a verified write is not proved. `cause` is the last failure. */
+/**
+ * A write may or may not have taken effect, or a verified write was acknowledged but could not be proved. `cause` is
+ * the last failure.
+ */
 export class OutcomeUnknownError extends BlockDbError {
   name = "OutcomeUnknownError";
-  /** Give it to the same write to repeat that safely. A put to a write-once table needs none. @readonly */
+  /**
+   * The write's idempotency key. Pass it as the option `requestId` to repeat the same write safely. A put to a
+   * write-once table is idempotent without one.
+   *
+   * @readonly
+   */
   requestId;
-  /** Of a verified transaction: its id. @type {string | undefined} */
+  /**
+   * The transaction's id, if a verified transaction was acknowledged but could not be proved.
+   *
+   * @type {string | undefined}
+   */
   transactionId;
 
   /**
@@ -114,13 +167,18 @@ export class OutcomeUnknownError extends BlockDbError {
   }
 }
 
-/** A proof is not valid, or it proves something else than what was asked. */
+/** A proof is invalid, or proves something other than what was requested. */
 export class UnprovedError extends BlockDbError {
   name = "UnprovedError";
-  /** The proof as the server has sent it, or an empty text. @readonly */
+  /**
+   * The proof as the server sent it; empty if there is none.
+   *
+   * @readonly
+   */
   evidence;
   /**
-   * Set if an entry is proved and its value is missing. Only "erased" is proved by the ledger.
+   * Set if the entry is verified but its value is missing. The ledger proves "erased", whereas "withheld" means that
+   * the server proved no erasure.
    *
    * @type {"erased" | "withheld" | undefined}
    */
@@ -138,7 +196,9 @@ export class UnprovedError extends BlockDbError {
   }
 }
 
-/** The server answers with an older state of the same history than the client has seen before. */
+/**
+ * The server's checkpoint belongs to the remembered history, but is older than one that the client has already seen.
+ */
 export class StaleCheckpointError extends UnprovedError {
   name = "StaleCheckpointError";
 
@@ -152,15 +212,27 @@ export class StaleCheckpointError extends UnprovedError {
   }
 }
 
-/** The server's history does not continue the remembered one: it was forked or rewound. Keep both checkpoints. */
+/**
+ * The server's history does not extend the checkpoint that the client remembers: the ledger was forked or rolled back.
+ * Keep both checkpoints as evidence.
+ */
 export class LedgerConflictError extends UnprovedError {
   name = "LedgerConflictError";
-  /** The signed note that the client has trusted, and still remembers. @readonly */
+  /**
+   * The checkpoint that the client trusted before and still remembers, as a signed note.
+   *
+   * @readonly
+   */
   remembered;
-  /** The signed note that contradicts it. @readonly */
+  /**
+   * The server's checkpoint that contradicts the remembered one, as a signed note.
+   *
+   * @readonly
+   */
   received;
   /**
-   * The ids of the keys that have signed both notes, if these have the same size. Anybody can check that.
+   * The ids of the keys that signed both conflicting checkpoints, if the checkpoints have the same size. The two signed
+   * notes prove this equivocation to anybody.
    *
    * @readonly
    */
@@ -189,7 +261,7 @@ export class LedgerConflictError extends UnprovedError {
 }
 
 /**
- * The error of a call that needs the value of a proved entry, and has none.
+ * Creates the error for a call that needs the value of a verified entry, but finds it erased or withheld.
  *
  * @param {Partial<import("./entry.js").Entry>} entry
  */
@@ -212,8 +284,8 @@ export function messageOf(error) {
 }
 
 /**
- * A handler for `catch` that turns refusals with these codes into `undefined`. With a reason, `NotFound` is about something
- * else than a key, such as a moment.
+ * Returns a `catch` handler that turns a `RefusedError` with one of the given codes into `undefined`. A 404 with a
+ * `reason` is rethrown, because what is missing is then not a key but, for example, a point in time.
  *
  * @param {string[]} codes
  * @returns {(error: unknown) => undefined}
@@ -227,7 +299,7 @@ export function absentIf(...codes) {
 }
 
 /**
- * Whether BlockDB itself says that it lacks a route, as an older release does.
+ * Returns whether BlockDB itself, not a proxy, reports that it lacks the requested route, as an older release does.
  *
  * @param {unknown} error
  * @returns {error is RefusedError}

@@ -12,10 +12,18 @@ import { KINDS } from "./verifier/question.js";
  * @import { EvidenceFile, EvidenceOptions } from "./types.js"
  */
 
-/** In milliseconds. The server makes thousands of receipts before it answers. */
+/**
+ * The minimum timeout of a request for an evidence file, in milliseconds. The server may create thousands of receipts
+ * before it responds.
+ */
 const EVIDENCE_TIMEOUT = 120_000;
 
-/** @param {EvidenceOptions} options Each question has its own options. */
+/**
+ * Returns the call name under which `checked` validates the options of an evidence file. Each kind of query accepts
+ * different options.
+ *
+ * @param {EvidenceOptions} options
+ */
 export function evidenceCall(options) {
   const question = options?.question;
   if (question !== undefined && !["diff", "log", "find"].includes(question)) {
@@ -24,7 +32,12 @@ export function evidenceCall(options) {
   return question ? /** @type {const} */ (`evidence of ${question}`) : "evidence";
 }
 
-/** @param {EvidenceOptions["at"]} at Returns it as a request and as a file have it. The present has neither. */
+/**
+ * Formats a point in time for the request (`sent`), and as the evidence file must state it (`sealed`). Both are
+ * undefined for the present.
+ *
+ * @param {EvidenceOptions["at"]} at
+ */
 function momentOf(at) {
   const { heights, micros } = parseAt(at);
   return micros === undefined
@@ -32,7 +45,11 @@ function momentOf(at) {
     : { sent: formatTime(micros), sealed: micros < 0 ? "@0" : `@${micros}` };
 }
 
-/** @param {EvidenceOptions} options Returns the filters by their names in HTTP, as a file must have them. */
+/**
+ * Returns the query's filters as the evidence file must list them: sorted pairs of HTTP parameter name and value.
+ *
+ * @param {EvidenceOptions} options
+ */
 function filtersOf({ key, prefix, fromKey, toKey: end, kinds = [], author, sinceExpired, ...texts }) {
   const encoded = (/** @type {typeof prefix} */ bytes, /** @type {string} */ name) =>
     bytes === undefined ? undefined : toBase64(toBytes(bytes, name));
@@ -43,14 +60,16 @@ function filtersOf({ key, prefix, fromKey, toKey: end, kinds = [], author, since
     ...{ reference: texts.reference, key_contains: texts.keyContains, since_expired: sinceExpired ? "true" : "" },
     kind: [...new Set(kinds)].sort((one, other) => KINDS.indexOf(one) - KINDS.indexOf(other)).join(),
   };
-  // The empty author is that of a write without a login, and no key lies before the empty one.
+  // Drop empty filters, except two that have a meaning: an empty `author` selects unauthenticated writes, and an empty
+  // `to_key` selects no keys.
   return Object.entries(all)
     .filter(([name, text]) => text || (text === "" && ["author", "to_key"].includes(name)))
     .sort();
 }
 
 /**
- * The request for a file, and the test of whether a checked file answers it.
+ * Builds the HTTP request for an evidence file. Also returns `isAnswer`, which tests whether a checked file matches
+ * that request.
  *
  * @param {EvidenceOptions} options
  */
@@ -80,13 +99,13 @@ export function evidenceRequest(options) {
       file.table === table && JSON.stringify(found) === JSON.stringify(asked) && !(withoutCompleteness && discloses)
     );
   };
-  // While the signers count a long period, the server asks the client to repeat its request.
+  // Allow long retries: the server responds with 503 while the signers are still counting the writes of a long period.
   return { request: kind ? { method: "POST", query, retryFor: EVIDENCE_TIMEOUT } : { query }, isAnswer };
 }
 
 /**
- * Asks for version 4, which tells of breaks. A server of 0.4.0 refuses that parameter, and is asked again without it. The verdict
- * on its file says that the format is older.
+ * Requests an evidence file in format version 4, which lists recording gaps. A 0.4.0 server rejects the parameter
+ * `version`, so the request is then repeated without it. The verdict on such a file states that its format is older.
  *
  * @param {ReturnType<typeof evidenceRequest>["request"]} request
  * @param {(request: {query: import("./types.js").Query}) => Promise<string>} send
@@ -100,7 +119,8 @@ export function inNewestVersion(request, send) {
 }
 
 /**
- * Fetches and checks an evidence file. It must have all remembered blocks, and no record outside its answer.
+ * Fetches and checks an evidence file. The file's checkpoints must extend the remembered ones, and the file must
+ * contain no record outside the query result.
  *
  * @param {Trust} trust
  * @param {EvidenceOptions} options
@@ -137,7 +157,8 @@ export async function fetchEvidence(trust, options) {
         file,
       );
     }
-    // A server of release 0.5.0 adds them only for the proof. Without it, the verdict says that Complete is signed.
+    // A 0.5.0 server adds the extra records only for the completeness proof, so retry without that proof. The claim
+    // Complete is then signed instead of proved.
     return fetchEvidence(trust, { ...options, withoutCompleteness: true });
   }
   const { verdict, complete, revealedKeys, selection } = proved;

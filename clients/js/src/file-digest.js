@@ -1,4 +1,4 @@
-// Files of any size: the ledger keeps their digests.
+// Makes files of any size tamper-evident by storing only their digests in the ledger.
 
 import { parseJson, toText } from "./codec.js";
 import { RefusedError } from "./errors.js";
@@ -10,12 +10,15 @@ import { checked } from "./options.js";
  * @import { AgedGetOptions, Bytes, Commit, PutOptions } from "./types.js"
  */
 
-/** Stands for a file in the ledger. The file itself stays elsewhere. `digestOf` of `blockdb/node` reads one. */
+/**
+ * A file's SHA-256 digest, size and name, which represent the file in the ledger. The file itself is stored elsewhere.
+ * `digestOf` in `blockdb/node` computes a `FileDigest`.
+ */
 export class FileDigest {
   /**
    * @param {string} sha256 as 64 lowercase hex digits
-   * @param {number} size
-   * @param {string} name for people; no comparison uses it
+   * @param {number} size in bytes
+   * @param {string} name for display only; comparisons ignore it
    */
   constructor(sha256, size, name) {
     if (!/^[0-9a-f]{64}$/.test(sha256) || !Number.isSafeInteger(size) || size < 0 || typeof name !== "string") {
@@ -30,7 +33,7 @@ export class FileDigest {
   }
 
   /**
-   * The value that records the file, for any put, batch or transaction.
+   * Returns the JSON value that records the file, for use in any put, batch or transaction.
    *
    * @returns {string}
    */
@@ -39,7 +42,8 @@ export class FileDigest {
   }
 
   /**
-   * Whether a value, such as that of a checked receipt, is a JSON object with this digest and size.
+   * Returns whether a value, such as that of a checked receipt, is a JSON object with this digest and size. Throws a
+   * `TypeError` if the value is null or undefined.
    *
    * @param {Uint8Array | null | undefined} value
    * @returns {boolean}
@@ -49,7 +53,7 @@ export class FileDigest {
       throw new TypeError("expected the bytes of a value; a deleted, erased or withheld entry has none to compare");
     }
     try {
-      // A symbol keeps the digits of a number, and is no text.
+      // Parse numbers as symbols, which keep their digits and cannot be confused with strings.
       const { sha256, size } = /** @type {Record<string, unknown>} */ (parseJson(toText(value), Symbol));
       return sha256 === this.sha256 && typeof size === "symbol" && size.description === String(this.size);
     } catch {
@@ -58,10 +62,11 @@ export class FileDigest {
   }
 
   /**
-   * Records the file. If a write-once key has it under any name, it returns the first commit.
+   * Writes the digest to the ledger. If a write-once key already records the same file, even under another name,
+   * returns the original commit.
    *
    * @param {BlockDb} db
-   * @param {PutOptions & {key?: Bytes}} [given] the default key is the digest
+   * @param {PutOptions & {key?: Bytes}} [given] the default `key` is the SHA-256 digest in hex
    * @param {...never} surplus
    * @returns {Promise<Commit>}
    */
@@ -70,7 +75,8 @@ export class FileDigest {
     try {
       return await db.put(key, this.json(), options);
     } catch (error) {
-      // The second put proves what it is asked to prove.
+      // If the key records the same file under another name, put the stored value again. That put returns the original
+      // commit, and verifies it if the caller requested that.
       const isTaken = error instanceof RefusedError && error.code === "DuplicateKey";
       const { table, signal } = options;
       const first = isTaken ? await this.check(db, { key, table, signal, verify: false }) : undefined;
@@ -82,10 +88,11 @@ export class FileDigest {
   }
 
   /**
-   * The entry of a key if it records this file, and else undefined. It reads and verifies as `get` does.
+   * Returns a key's entry if its value records this file, and otherwise undefined. The entry is read and verified with
+   * `BlockDb.get`.
    *
    * @param {BlockDb} db
-   * @param {AgedGetOptions & {key?: Bytes}} [given] the default key is the digest
+   * @param {AgedGetOptions & {key?: Bytes}} [given] the default `key` is the SHA-256 digest in hex
    * @returns {Promise<Entry | undefined>}
    */
   async check(db, given = {}) {

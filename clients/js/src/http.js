@@ -12,7 +12,10 @@ import { Servers } from "./servers.js";
 
 /** @import { Call, HttpOptions, Query } from "./types.js" */
 
-/** Failures of Node's fetch before it has sent anything. A browser does not tell, so there each request may have arrived. */
+/**
+ * The error codes with which Node's fetch fails before it has sent anything. Browsers give no such codes, so there any
+ * failed request may have reached the server.
+ */
 const NOT_CONNECTED = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT)$/;
 const NO_HANDSHAKE = /CERT|^UNABLE_TO_VERIFY|^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/;
 const HANDSHAKE_CUT = /before secure TLS connection was established/;
@@ -20,9 +23,11 @@ const ID_TIMEOUT = 1000;
 const TIMER_MAX = 2 ** 31 - 1;
 
 /**
- * The route of a key. The key travels in base64, because fetch removes segments such as ".." from a path.
- * A proxy may merge adjacent slashes, even escaped ones, so `_key` repeats such a key. A server of 0.3.0 ignores that
- * parameter, so the caller must still compare the key of the answer.
+ * Builds the call to a route that has a key in its path. The key is sent in base64, because fetch removes path segments
+ * such as "..".
+ *
+ * A proxy may merge adjacent slashes, even escaped ones, so a key that has them in its base64 is repeated in the
+ * parameter `_key`. A 0.3.0 server ignores that parameter, so the caller must still check the key in the response.
  *
  * @param {string} route
  * @param {string} table
@@ -33,13 +38,13 @@ const TIMER_MAX = 2 ** 31 - 1;
 export function keyRoute(route, table, key, query = {}) {
   const text = toBase64(key);
   const copy = `/${text}`.includes("//") ? text.replaceAll("/", "_").replaceAll("+", "-") : undefined;
-  // Without escapes, both copies of the longest key fit into a request.
+  // Do not percent-encode a key that is sent twice, so that both copies of the longest key fit into a request.
   const path = `${route}/${copy ? text : encodeURIComponent(text)}`;
   return { path, query: { table, encoding: "base64", _key: copy, ...query } };
 }
 
 /**
- * Whether the server, or a proxy before it, cannot answer now but may soon.
+ * Returns whether an error response from the server or a proxy is temporary, so that a retry may succeed.
  *
  * @param {RefusedError} refusal
  * @returns {boolean}
@@ -49,11 +54,12 @@ export function isTransient({ status, reason, foreign }) {
 }
 
 /**
- * Reads the body of an answer that is no success. Only a problem of exactly BlockDB's form is taken for BlockDB's.
+ * Converts an HTTP error response to a `RefusedError`. The error is marked `foreign` unless the body has exactly the
+ * form of BlockDB's problem details.
  *
  * @param {number} status
- * @param {string} text
- * @param {string | null} [retryAfter]
+ * @param {string} text the response body
+ * @param {string | null} [retryAfter] the header Retry-After, in seconds
  * @returns {RefusedError}
  */
 export function refusalOf(status, text, retryAfter) {
@@ -68,7 +74,8 @@ export function refusalOf(status, text, retryAfter) {
     const { operations = fields.has("operation") ? [fields.count("operation")] : [], retry_safe } = fields.all;
     return new RefusedError({
       status,
-      // An unknown route usually means a wrong path in the server's address, and never that a key is absent.
+      // An unknown route usually means a wrong path in the server's URL. Use a code that cannot be mistaken for an
+      // absent key.
       code: reason === "NO_SUCH_PATH" ? "HTTP" : fields.text("error"),
       message: fields.text("message"),
       reason,
@@ -85,34 +92,39 @@ export function refusalOf(status, text, retryAfter) {
 }
 
 /**
+ * Creates the error for a response that did not come from BlockDB.
+ *
  * @param {number} status
  * @param {string} text
- * @param {number} [retryAfter]
+ * @param {number} [retryAfter] in milliseconds
  */
 function foreignRefusal(status, text, retryAfter) {
   const message = `not an answer from BlockDB: ${text.slice(0, 200).replace(/[\p{Cc}\s]+/gu, " ")}`;
   return new RefusedError({ status, code: "HTTP", message, retryAfter, foreign: true });
 }
 
-/** The pauses between attempts. They double, and half of each is random, so that clients do not return together. */
+/**
+ * Exponential backoff between attempts. Half of each delay is random jitter, so that clients do not retry in lockstep.
+ */
 export class Backoff {
   #end;
   #next = 50;
 
-  /** @param {number} retryFor */
+  /** @param {number} retryFor the milliseconds from now after which no attempt may start */
   constructor(retryFor) {
     this.#end = performance.now() + retryFor;
   }
 
   /**
-   * Waits before the next attempt. Throws the failure if it is time to give up.
+   * Waits before the next attempt, at least as long as the server requested. Throws `failure` if the wait would pass
+   * the deadline.
    *
    * @param {unknown} failure
    * @param {AbortSignal} [signal]
    */
   async pauseAfter(failure, signal) {
-    const asked = (failure instanceof RefusedError && failure.retryAfter) || 0;
-    const pause = Math.max(asked, (this.#next * (1 + Math.random())) / 2);
+    const retryAfter = (failure instanceof RefusedError && failure.retryAfter) || 0;
+    const pause = Math.max(retryAfter, (this.#next * (1 + Math.random())) / 2);
     this.#next = Math.min(2 * this.#next, 2000);
     signal?.throwIfAborted();
     if (performance.now() + pause > this.#end) {
@@ -131,7 +143,9 @@ export class Backoff {
   }
 }
 
-/** One request and its answer. Whoever makes it must close it. */
+/**
+ * One HTTP request and its response. The creator must call `close`, which aborts the request if it is still running.
+ */
 export class Exchange {
   #controller = new AbortController();
   #options;
@@ -157,7 +171,8 @@ export class Exchange {
   };
 
   /**
-   * Runs a step that waits for the network. Whatever ends it becomes an `UnreachableError`.
+   * Runs one network operation of the exchange with a timeout. Any failure, including the timeout, is thrown as an
+   * `UnreachableError`.
    *
    * @template T
    * @param {number} milliseconds
@@ -165,8 +180,8 @@ export class Exchange {
    * @returns {Promise<T>}
    */
   async within(milliseconds, step) {
-    const late = () => this.#controller.abort(new Error(`no answer within ${milliseconds} ms`));
-    const timer = setTimeout(late, Math.min(milliseconds, TIMER_MAX));
+    const onTimeout = () => this.#controller.abort(new Error(`no answer within ${milliseconds} ms`));
+    const timer = setTimeout(onTimeout, Math.min(milliseconds, TIMER_MAX));
     try {
       return await step();
     } catch (error) {
@@ -184,7 +199,9 @@ export class Exchange {
   }
 
   /**
-   * @param {string | undefined} authorization
+   * Sends the request, without following redirects.
+   *
+   * @param {string | undefined} authorization the value of the header Authorization
    * @returns {Promise<Response>}
    */
   request(authorization) {
@@ -206,7 +223,7 @@ export class Exchange {
         ...headers,
       },
       redirect: "manual",
-      // Otherwise a browser keeps some errors of a proxy for good, such as a 410.
+      // Without "no-store", a browser caches some proxy errors permanently, such as a 410.
       cache: "no-store",
       signal: this.#controller.signal,
     });
@@ -222,7 +239,8 @@ function codeOf(cause) {
 }
 
 /**
- * Classifies a failed attempt: whether it may have been carried out, and whether another one may end differently.
+ * Classifies a failed attempt. `arrived` says that the server may have executed the request, and `useful` that a retry
+ * may succeed.
  *
  * @param {BlockDbError} failure
  * @param {Call} call
@@ -238,13 +256,14 @@ function classify(failure, call) {
   if (status === 502 || status === 504 || (status === 500 && call.write)) {
     return { arrived: true, useful: !call.write || retrySafe };
   }
-  // With any other status, BlockDB has written nothing. A proxy cannot know that.
+  // BlockDB's other error responses mean that nothing was written. An error from a proxy gives no such guarantee.
   return { arrived: foreign, useful: isTransient(failure) };
 }
 
 /**
- * Whether the ledger has caused a refusal, so that no earlier attempt has written either. That a key
- * exists is not enough without a request id: a caller who may not read hears that also of the value of its own attempt.
+ * Returns whether a rejection was decided by the ledger's state, which shows that no earlier attempt of the call has
+ * written either. `DuplicateKey` shows this only if the call has a request id: a caller without read permission also
+ * gets that error if its own earlier attempt wrote the key.
  *
  * @param {BlockDbError} failure
  * @param {Call} call
@@ -260,7 +279,7 @@ function isFinal(failure, call) {
   );
 }
 
-/** Sends calls to one of several servers, and repeats them if that is safe and useful. */
+/** Sends calls to one of several servers, with failover. A failed call is retried if that is safe and may succeed. */
 export class Http {
   #servers;
   #options;
@@ -286,14 +305,18 @@ export class Http {
     }
   }
 
-  /** @returns {Promise<string | undefined>} */
+  /**
+   * Returns the value of the header Authorization, or undefined if the client has no credentials.
+   *
+   * @returns {Promise<string | undefined>}
+   */
   async authorization() {
     const { token, login } = this.#options;
     if (login) {
       return `Basic ${toBase64(toBytes(`${login.username}:${login.password}`, "the login"))}`;
     }
     const given = typeof token === "function" ? await token() : token;
-    // A token from a file ends with a line feed.
+    // Trim the token, because one that was read from a file usually ends with a line feed.
     const text = typeof given === "string" ? given.trim() : given;
     if (text !== undefined && !/^[!-~]+$/.test(text)) {
       throw new TypeError("a token must be printable ASCII without spaces or line feeds");
@@ -302,6 +325,8 @@ export class Http {
   }
 
   /**
+   * Creates an exchange with the current server. The caller must close it.
+   *
    * @param {Call} call
    * @returns {Exchange}
    */
@@ -310,7 +335,7 @@ export class Http {
   }
 
   /**
-   * Moves on to the next server, unless another call has done so.
+   * Fails over from `server` to the next server, unless another call has already done so.
    *
    * @param {string} server
    */
@@ -319,7 +344,8 @@ export class Http {
   }
 
   /**
-   * Asks a server for its id in the cluster, without credentials.
+   * Fetches a server's node id, without sending credentials. Returns null if the server reports none, or the request
+   * fails.
    *
    * @param {string} server
    */
@@ -336,6 +362,8 @@ export class Http {
   }
 
   /**
+   * Reads a whole response body. Throws if the body exceeds `maxAnswerBytes`.
+   *
    * @param {Response} response
    * @returns {Promise<Uint8Array>}
    */
@@ -360,7 +388,8 @@ export class Http {
   }
 
   /**
-   * Like `send`, for an answer that is a JSON object with `success`.
+   * Sends a call with retries, and passes the JSON response to `read`. The response must be an object with `success:
+   * true`.
    *
    * @template T
    * @param {Call} call
@@ -372,7 +401,8 @@ export class Http {
   }
 
   /**
-   * Sends a call until it is answered. Whatever `read` throws means that the answer is malformed.
+   * Sends a call, retrying with backoff and failover, and passes the response body to `read`. An exception from `read`
+   * counts as a malformed response. If a failed write may have been executed, throws an `OutcomeUnknownError`.
    *
    * @template T
    * @param {Call} call
@@ -415,6 +445,8 @@ export class Http {
   }
 
   /**
+   * Makes a single attempt of a call, and closes its exchange.
+   *
    * @template T
    * @param {Call} call
    * @param {Exchange} exchange

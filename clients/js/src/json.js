@@ -1,10 +1,14 @@
-// Writes an object as JSON without losing a digit. `JSON.stringify` cannot write a long number, and turns NaN into null.
+// Serialises values as JSON without data loss. `JSON.stringify` cannot write numbers with many digits, and turns NaN
+// into null.
 
 import { exactNumber, toBytes } from "./codec.js";
 
 /** @import { Value } from "./types.js" */
 
-/** A number of JSON, as it is written. `entry.json(JsonNumber.of)` gives these, and `put` writes them back unchanged. */
+/**
+ * A JSON number that keeps its exact text. `entry.json(JsonNumber.of)` parses numbers into this class, and `put` writes
+ * them back unchanged.
+ */
 export class JsonNumber {
   /** @readonly @type {string} */
   text;
@@ -27,7 +31,7 @@ export class JsonNumber {
     return this.text;
   }
 
-  /** For arithmetic. Throws a `RangeError` if a JavaScript number would lose digits. */
+  /** Converts the number for arithmetic. Throws a `RangeError` if a JavaScript number would lose digits. */
   valueOf() {
     return exactNumber(this.text);
   }
@@ -38,6 +42,8 @@ export class JsonNumber {
 }
 
 /**
+ * Returns the bytes to store for a value: a string as UTF-8, a plain object as JSON, and bytes unchanged.
+ *
  * @param {Value} value
  * @returns {Uint8Array}
  */
@@ -52,13 +58,14 @@ export function valueBytes(value) {
 }
 
 /**
- * An instance of a class may keep its content where `Object.entries` does not find it, as a `Map` or a `Promise` does.
+ * Returns whether a value is a plain object. Class instances do not qualify, because they may keep their content where
+ * `Object.entries` cannot see it, as a `Map` or `Promise` does.
  *
  * @param {unknown} value
  * @returns {value is object}
  */
 function isPlainObject(value) {
-  // Each frame and each sandbox has an Object.prototype of its own.
+  // Test the depth of the prototype chain, because each realm (frame or sandbox) has its own Object.prototype.
   return typeof value === "object" && value !== null && !Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value);
 }
 
@@ -66,8 +73,10 @@ function isPlainObject(value) {
 const described = (value) => (value instanceof Object ? `of the type ${value.constructor.name}` : String(value));
 
 /**
+ * Serialises a value as JSON. Throws a `TypeError` for anything that JSON cannot represent, but omits undefined fields.
+ *
  * @param {unknown} value
- * @param {string} place names it in errors
+ * @param {string} place the value's path, for error messages
  * @returns {string}
  */
 function toJson(value, place) {

@@ -25,15 +25,19 @@ import { growsInto } from "./verifier/tree.js";
  * @import { Key, Checkpoint as Note } from "./verifier/checkpoint.js"
  */
 
-/** The signatures of a checkpoint do not suffice. Other members of a cluster may add theirs. */
+/**
+ * A checkpoint lacks enough valid signatures. In a cluster, a retry that requests the other members' signatures may
+ * succeed.
+ */
 export class Unsigned extends UnprovedError {}
 
 const OFFERED_MAX = 64;
-/** No valid consistency proof has more hashes. */
+/** The maximum number of hashes in a valid consistency proof. */
 const PATH_MAX = 64;
 
 /**
- * Whether a refusal says that the ledger lacks something, and not only that the server cannot or may not answer.
+ * Returns whether an error response says that the ledger lacks the requested data, rather than that the server is
+ * unavailable or denies access.
  *
  * @param {unknown} error
  * @returns {boolean}
@@ -48,11 +52,11 @@ function isDenial(error) {
 }
 
 /**
- * Turns a refusal of the verifier into the client's error.
+ * Awaits a check by the verifier, and converts its `Refused` into an `UnprovedError`.
  *
  * @template T
  * @param {Promise<T>} check
- * @param {string} evidence
+ * @param {string} evidence the proof's text, which is attached to the error
  * @returns {Promise<T>}
  */
 export function proving(check, evidence) {
@@ -64,6 +68,9 @@ export function proving(check, evidence) {
 }
 
 /**
+ * Calls `prove` without requesting other members' signatures. If the checkpoint then has too few valid signatures,
+ * calls `prove` again and requests them.
+ *
  * @template T
  * @param {(cosigned: boolean) => Promise<T>} prove
  * @returns {Promise<T>}
@@ -73,7 +80,8 @@ export async function cosignedIfNeeded(prove) {
 }
 
 /**
- * Proves once more if the first answer is older than a remembered checkpoint.
+ * Calls `prove` through `cosignedIfNeeded`. If the proof is older than a remembered checkpoint, lets the server catch
+ * up and tries once more.
  *
  * @template T
  * @param {TrustedLedger[]} ledgers
@@ -87,20 +95,31 @@ export async function caughtUp(ledgers, prove, signal) {
     if (!(error instanceof StaleCheckpointError)) {
       throw error;
     }
-    // Asking for a checkpoint this new makes a lagging member catch up, or answer that it cannot.
+    // Requesting at least the remembered checkpoints makes a lagging member catch up, or report that it cannot.
     await Promise.all(ledgers.map((ledger) => ledger.newest(signal)));
     return cosignedIfNeeded(prove);
   }
 }
 
-/** One ledger: who may sign for it, and the newest checkpoint of it that the client has accepted. */
+/**
+ * The client's trust state for one ledger: the ledger's signers, and the latest checkpoint that the client has
+ * accepted. Each new checkpoint must be consistent with the remembered one.
+ */
 export class TrustedLedger {
   #http;
   #store;
   #written;
-  /** @type {Note | undefined} */
+  /**
+   * The stored checkpoint that was last loaded, cached to avoid parsing it again.
+   *
+   * @type {Note | undefined}
+   */
   #loaded;
-  /** @type {ReturnType<typeof parseGrowth>[]} */
+  /**
+   * Unchecked consistency proofs that came with earlier responses, newest first.
+   *
+   * @type {ReturnType<typeof parseGrowth>[]}
+   */
   #offered = [];
 
   /**
@@ -116,17 +135,22 @@ export class TrustedLedger {
     this.threshold = threshold;
     this.id = id;
     this.shard = shard;
-    /** A request names no ledger for shard 0, so that another database answers with evidence instead of a refusal. */
+    /**
+     * The value of the query parameter `ledger`. It is omitted for shard 0, so that a server of the wrong database
+     * responds with a proof that shows the mismatch, instead of a rejection.
+     */
     this.parameter = shard === 0 ? undefined : id;
   }
 
-  /** The number of blocks after the client's newest write, as the server has reported it. */
+  /** The ledger's block count after this client's latest write, as the server reported it; 0 before the first write. */
   get ownBlocks() {
     return this.#written.get(this.id) ?? 0;
   }
 
   /**
-   * The checkpoint that evidence for the present must reach. It has the client's own writes.
+   * Returns the oldest checkpoint that a proof of the current state may have. That is the remembered checkpoint, which
+   * is first refreshed if it does not cover this client's own writes. Returns undefined if none is remembered or
+   * needed.
    *
    * @param {AbortSignal} [signal]
    */
@@ -136,10 +160,10 @@ export class TrustedLedger {
   }
 
   /**
-   * Fetches and accepts the newest checkpoint, which must have the client's own writes.
+   * Fetches, checks and remembers the server's latest checkpoint, which must cover this client's own writes.
    *
    * @param {AbortSignal} [signal]
-   * @param {number} [wanted] asks the server to sign this many blocks, if it has them
+   * @param {number} [wanted] requests a checkpoint of at least this many blocks, if the server has them
    * @returns {Promise<Note>}
    */
   newest(signal, wanted = 0) {
@@ -153,7 +177,7 @@ export class TrustedLedger {
           parseCheckpoint,
         );
       const atLeast = Math.max(before?.size ?? 0, own, wanted) || undefined;
-      // If the server has no checkpoint that new, its newest one is the evidence for that.
+      // If the server has no checkpoint of that size, fetch its latest one as evidence that it lags or was rolled back.
       const received = await ask(atLeast).catch((error) =>
         atLeast && isDenial(error) ? ask() : Promise.reject(error),
       );
@@ -168,7 +192,8 @@ export class TrustedLedger {
   }
 
   /**
-   * Keeps the consistency proofs that came with a write. One that holds saves a request.
+   * Caches consistency proofs that came with another response. They are checked on use, and a valid one saves a
+   * request.
    *
    * @param {ReturnType<typeof parseGrowth>[]} proofs
    */
@@ -176,7 +201,11 @@ export class TrustedLedger {
     this.#offered = [...proofs.filter(({ path }) => path.length <= PATH_MAX), ...this.#offered].slice(0, OFFERED_MAX);
   }
 
-  /** @returns {Promise<Note | undefined>} */
+  /**
+   * Returns the ledger's checkpoint from the checkpoint store, or undefined if none is stored.
+   *
+   * @returns {Promise<Note | undefined>}
+   */
   async remembered() {
     const note = await this.#store.load(this.id);
     try {
@@ -193,7 +222,8 @@ export class TrustedLedger {
   }
 
   /**
-   * The signers for one call about the past. A retired key counts if the server proves that its checkpoint leads to its end.
+   * Returns the signers for one call that accepts an old checkpoint. A retired key counts if the server supplies a
+   * consistency proof from that checkpoint to the key's last valid block.
    *
    * @param {AbortSignal} [signal]
    */
@@ -216,8 +246,11 @@ export class TrustedLedger {
   }
 
   /**
+   * Checks that a checkpoint belongs to this ledger and has enough valid signatures. Throws `Unsigned` if the
+   * signatures do not suffice.
+   *
    * @param {Note} received
-   * @param {string} evidence
+   * @param {string} evidence the proof's text, which is attached to errors
    * @param {Key[][]} [signers] by default, only current keys count
    */
   async checkSigned(received, evidence, signers = this.signers) {
@@ -230,7 +263,7 @@ export class TrustedLedger {
       if (!(error instanceof Refused)) {
         throw error;
       }
-      // A note with too few signatures, or with a wrong one, may still convict a key.
+      // Even with too few or invalid signatures, the checkpoint may prove that a key signed two conflicting histories.
       const remembered = await this.remembered();
       if (remembered && (await convictedKeys(remembered, received, this.signers.flat())).length > 0) {
         throw await twoRoots(remembered, received, this.signers);
@@ -240,10 +273,12 @@ export class TrustedLedger {
   }
 
   /**
-   * Names a server that lags or has another history, before its answer is only found too old. It remembers nothing.
+   * Detects a stale or conflicting checkpoint, if `received` is not newer than `before`. Call this before checking the
+   * proof, which would report a lagging or forked server only as "too old". It does not advance the remembered
+   * checkpoint.
    *
    * @param {Note} received
-   * @param {Note | undefined} before
+   * @param {Note | undefined} before the checkpoint that was remembered when the request was sent
    * @param {AbortSignal} [signal]
    */
   async checkNotOlder(received, before, signal) {
@@ -253,11 +288,14 @@ export class TrustedLedger {
   }
 
   /**
-   * Remembers a signed checkpoint if it continues the remembered one. An older one passes only if another call has brought the
-   * newer one meanwhile. `before` is the one that was remembered when this call asked.
+   * Checks that a checkpoint is consistent with the remembered one, and remembers the newer of the two by
+   * compare-and-set. The caller must have checked the signatures.
+   *
+   * Throws a `StaleCheckpointError` if `received` is older than `before`. It may be older than the remembered
+   * checkpoint, which a concurrent call may have advanced.
    *
    * @param {Note} received
-   * @param {Note} [before]
+   * @param {Note} [before] the checkpoint that was remembered when the request was sent; undefined accepts any age
    * @param {AbortSignal} [signal]
    */
   async advance(received, before, signal) {
@@ -283,7 +321,8 @@ export class TrustedLedger {
   }
 
   /**
-   * Checks that the shorter of two histories is the beginning of the longer one.
+   * Checks by a consistency proof that the smaller of two checkpoints is a prefix of the larger. Throws a
+   * `LedgerConflictError` if the proof fails, or the server has none.
    *
    * @param {Note} remembered
    * @param {Note} received
@@ -315,6 +354,8 @@ export class TrustedLedger {
 }
 
 /**
+ * Creates the error for two checkpoints that have the same size but different roots.
+ *
  * @param {Note} remembered
  * @param {Note} received
  * @param {Key[][]} signers

@@ -1,4 +1,4 @@
-// Turns the `at` of a verified read into a height for each ledger, and proves it as far as the server allows.
+// Resolves the `at` of a verified read to a height in each ledger, and proves those heights as far as the server can.
 
 import { Fields } from "./codec.js";
 import { isMissingRoute, RefusedError, UnprovedError } from "./errors.js";
@@ -17,13 +17,14 @@ import { leadsTo, leafHash } from "./verifier/tree.js";
  * @import { Prover } from "./receipts.js"
  * @import { At } from "./types.js"
  * @import { LateEntry } from "./verifier/bundle.js"
- * @typedef {{heights?: number[], micros?: bigint, needsHeights?: boolean, proved?: boolean}} Asked the present has neither
- *   heights nor a time. With `needsHeights` it gets heights, and heights get their time. With `proved`, a time must be proved
- * @typedef {ReturnType<typeof readLedger>} Shown
+ * @typedef {{heights?: number[], micros?: bigint, needsHeights?: boolean, proved?: boolean}} Asked a requested point in
+ *     time, which is the present if it has neither `heights` nor `micros`. `needsHeights` also resolves the present to
+ *     heights, and heights to their time. With `proved`, a time that cannot be proved is an error
+ * @typedef {ReturnType<typeof readLedger>} Shown one ledger's item in the response of `ledger/moment`
  * @typedef {ReturnType<typeof readHeader>} Header
  */
 
-/** With shards, the cut of a time may drop the blocks of so many microseconds. */
+/** How far a cross-shard snapshot may lag behind its requested time, in microseconds. */
 const SHARD_SLACK = 2_000_000n;
 
 const UPGRADE = "this server cannot name the transactions that end after a cut: upgrade the server";
@@ -32,7 +33,8 @@ const UPGRADE = "this server cannot name the transactions that end after a cut: 
 export const textOf = (at) => (at instanceof Date ? at.toISOString() : at);
 
 /**
- * A date is its end in UTC, and today's date is the present.
+ * Parses the option `at` into heights, or into microseconds since the Unix epoch. A date means the end of that day in
+ * UTC. Undefined and today's date mean the present, and give an empty object.
  *
  * @param {At} [at]
  * @returns {Asked}
@@ -53,7 +55,8 @@ export function parseAt(at) {
 }
 
 /**
- * The time at which a verified read judges expiry, in microseconds.
+ * Returns the time against which a verified read checks expiry, in microseconds since the Unix epoch: `at` with
+ * `sinceExpired`, and otherwise now.
  *
  * @param {{at?: At, sinceExpired?: boolean}} options
  */
@@ -65,7 +68,7 @@ export function expiryTime({ at, sinceExpired }) {
   return Number(micros);
 }
 
-/** The state that a read is about. */
+/** The snapshot that a verified read is about: a height in each ledger, and optionally the requested time. */
 export class Moment {
   #prover;
   #micros;
@@ -75,23 +78,27 @@ export class Moment {
 
   /**
    * @param {Prover} prover
-   * @param {Map<string, number>} heights by ledger id; empty for the present, as each proof shows it
-   * @param {{micros?: bigint, lateIds: string[] | undefined, timestamp?: number}} rest the ids are undefined if the server
-   *   cannot name them
+   * @param {Map<string, number>} heights by ledger id; empty for the present, where each proof has its own latest state
+   * @param {{micros?: bigint, lateIds: string[] | undefined, timestamp?: number}} rest `micros` is the requested time.
+   *     `lateIds` are the transactions for `late`, and undefined if the server cannot list them
    */
   constructor(prover, heights, { micros, lateIds, timestamp }) {
     this.#prover = prover;
     this.#micros = micros;
     this.#lateIds = lateIds;
     this.heights = heights;
-    /** The time of the newest of these blocks, if the server has shown their headers. */
+    /**
+     * The time of the snapshot's latest block, in microseconds since the Unix epoch; undefined unless the server proved
+     * the block's time in every ledger.
+     */
     this.timestamp = timestamp;
-    /** As the routes without proofs take it. */
+    /** The heights as the parameter `at` of unverified routes, such as "12.40"; undefined for the present. */
     this.at = [...heights.values()].join(".") || undefined;
   }
 
   /**
-   * The writes of transactions that are committed within the cut, and that their shards have finished after it.
+   * Returns the late writes: those of cross-shard transactions that committed within the snapshot, but that a shard
+   * applied only after it. Each is proved by its transaction's bundle.
    *
    * @returns {Promise<LateEntry[]>}
    */
@@ -114,7 +121,7 @@ export class Moment {
   }
 
   /**
-   * Whether an entry with a receipt belongs to this state.
+   * Returns whether an entry that was verified by a receipt belongs to this snapshot.
    *
    * @param {Entry} entry
    */
@@ -127,10 +134,13 @@ export class Moment {
 }
 
 /**
+ * Resolves a requested point in time to a snapshot. Records the heights, and whatever stays unproved, in the prover's
+ * verdict.
+ *
  * @param {Prover} prover
  * @param {string} table
  * @param {Asked} asked
- * @param {TrustedLedger[]} used the ledgers that hold the answer
+ * @param {TrustedLedger[]} used the ledgers that the read accesses
  * @returns {Promise<Moment>}
  */
 export async function proveMoment(prover, table, asked, used) {
@@ -173,7 +183,8 @@ export async function proveMoment(prover, table, asked, used) {
 }
 
 /**
- * The moment of some heights, if checkpoints show that they exist.
+ * Returns the snapshot at the given heights, after checking that signed checkpoints cover them. Throws a `RefusedError`
+ * with the reason `NO_SUCH_MOMENT` otherwise.
  *
  * @param {Prover} prover
  * @param {TrustedLedger[]} ledgers
@@ -193,7 +204,8 @@ async function existing(prover, ledgers, heights, rest) {
 }
 
 /**
- * A server of release 0.1.0 proves no time, so a listing names the heights.
+ * Resolves a point in time on a 0.1.0 server, which cannot prove times. The heights for a time come from an unverified
+ * scan.
  *
  * @param {Prover} prover
  * @param {string} table
@@ -214,8 +226,10 @@ async function fromOldServer(prover, table, { heights, micros, proved }) {
 }
 
 /**
+ * Records in the verdict that a block's time is unproved, or throws if the caller requires a proof.
+ *
  * @param {Prover} prover
- * @param {boolean} [proved] whether the caller has asked for a proof
+ * @param {boolean} [proved] whether the caller requires a proof
  * @param {"time" | "expiry"} [word]
  */
 export function leaveTimeOpen({ verdict }, proved, word = "time") {
@@ -240,11 +254,14 @@ function readLedger(fields) {
 }
 
 /**
+ * Fetches and checks the server's proof of a point in time, as docs/internals/LEDGER.md specifies under "Point in
+ * time".
+ *
  * @param {Prover} prover
  * @param {string} table
  * @param {Asked} asked
  * @param {TrustedLedger[]} used
- * @param {boolean} cosigned
+ * @param {boolean} cosigned whether to request the other members' signatures
  */
 async function fetchMoment(prover, table, { heights, micros, proved }, used, cosigned) {
   const { trust, signal, verdict } = prover;
@@ -265,7 +282,8 @@ async function fetchMoment(prover, table, { heights, micros, proved }, used, cos
     await ledger.checkSigned(shown[i].checkpoint, json);
     await ledger.checkNotOlder(shown[i].checkpoint, before[i], signal);
     times.push(await proving(timesOf(ledger, shown[i], headers), json));
-    // A state that a later block or the question itself ends needs none of the client's own writes.
+    // The checkpoint need not cover this client's own writes if the caller gave heights, or if a later block already
+    // bounds the time.
     const own = heights || (micros !== undefined && times[i].next !== undefined) ? 0 : written[i];
     const floor = Math.max(before[i]?.size ?? 0, own);
     const wanted = { height: heights?.[i], micros, floor, slack: all.length > 1 ? SHARD_SLACK : 0n };
@@ -292,7 +310,8 @@ async function fetchMoment(prover, table, { heights, micros, proved }, used, cos
 }
 
 /**
- * The times of a moment's block and of the next one, by their receipts or else by their headers, as far as these are shown.
+ * Returns the proved timestamps of a snapshot's last block in one ledger, and of the following block. Each comes from a
+ * receipt or else a block header, and is undefined if the server sent neither.
  *
  * @param {TrustedLedger} ledger
  * @param {Shown} shown
@@ -320,11 +339,13 @@ async function timesOf({ id, signers, threshold }, { height, checkpoint, block, 
 }
 
 /**
- * Block times never go back, so a block and the next one enclose a time.
+ * Checks that the server's height for one ledger matches the request, and is recent enough. Block timestamps never
+ * decrease, so the height is right for a time if that time lies between its block and the next.
  *
  * @param {Shown} shown
  * @param {{block?: number, next?: number}} times
- * @param {{height?: number, micros?: bigint, floor: number, slack: bigint}} wanted
+ * @param {{height?: number, micros?: bigint, floor: number, slack: bigint}} wanted `floor` is the minimum block count.
+ *     `slack` is how many microseconds the next block may precede the time
  */
 async function checkLedger({ height, checkpoint }, { block, next }, wanted) {
   const { micros, floor, slack } = wanted;

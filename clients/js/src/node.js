@@ -7,10 +7,14 @@ import { FileDigest } from "./file-digest.js";
 
 /** @import { CheckpointStore } from "./types.js" */
 
-/** A lock is held for one small write. An older one was left by a process that has died. */
+/**
+ * The age at which a lock file is assumed to be left by a dead process. The lock is only ever held for one small write.
+ */
 const ABANDONED_AFTER_MS = 30_000;
 
 /**
+ * Returns a `catch` handler that turns a file system error with the given code into `undefined`.
+ *
  * @param {string} code
  * @returns {(error: NodeJS.ErrnoException) => undefined}
  */
@@ -23,7 +27,7 @@ function undefinedIf(code) {
 }
 
 /**
- * Runs a function while no other one, in any process, holds the same lock file.
+ * Runs `work` while holding an inter-process lock, which is taken by creating the file `lock` exclusively.
  *
  * @template T
  * @param {string} lock
@@ -47,7 +51,7 @@ async function locked(lock, work) {
 }
 
 /**
- * Syncs a file after writing a text to it, or a directory.
+ * Writes `text` to a file and fsyncs the file. Without `text`, fsyncs the directory at `path`.
  *
  * @param {string} path
  * @param {string} [text]
@@ -65,8 +69,8 @@ async function sync(path, text) {
 }
 
 /**
- * Keeps the checkpoint of each ledger in the file `<ledger id>.checkpoint` of a directory, which several processes may share.
- * A new checkpoint is synced and then renamed, so a crash leaves the old one or the new one.
+ * Stores each ledger's checkpoint in the file `<ledger id>.checkpoint` of a directory, which several processes may
+ * share. A new checkpoint is fsynced and then renamed into place, so a crash leaves either the old or the new one.
  *
  * @implements {CheckpointStore}
  */
@@ -101,7 +105,7 @@ export class FileCheckpointStore {
       }
       await sync(`${file}.new`, next);
       await rename(`${file}.new`, file);
-      // Windows has no way to sync a directory, and needs none.
+      // Windows cannot fsync a directory, and does not need to.
       if (process.platform !== "win32") {
         await sync(this.#directory);
       }
@@ -119,10 +123,10 @@ export class FileCheckpointStore {
 }
 
 /**
- * Reads a file in little memory, or the rest of a stream.
+ * Computes the `FileDigest` of a file, or of the remaining bytes of a stream, without loading the content into memory.
  *
  * @param {string | AsyncIterable<Uint8Array>} file a path, or a stream of bytes
- * @param {string} [name] a stream needs one
+ * @param {string} [name] the name to record. Required for a stream; defaults to a path's base name
  * @returns {Promise<FileDigest>}
  */
 export async function digestOf(file, name = typeof file === "string" ? basename(file) : undefined) {

@@ -1,8 +1,12 @@
-// What each call takes. A write cannot be taken back, so an option that would have no effect is refused.
+// Validates the options of each call. Writes cannot be undone, so an unknown or misplaced option is rejected, not
+// ignored.
 
 import { Verdict } from "./verdict.js";
 
-/** @typedef {[expected: string, fits: (value: unknown) => boolean]} Kind */
+/**
+ * @typedef {[expected: string, fits: (value: unknown) => boolean]} Kind the type of an option: its description for
+ *     error messages, and its validator
+ */
 
 /** @type {(expected: string, ...types: string[]) => Kind} */
 const ofType = (expected, ...types) => [expected, (value) => value !== null && types.includes(typeof value)];
@@ -52,7 +56,11 @@ const steps = { from: moment, to: moment, kinds: object, author: text, changedFi
 const attempts = { timeout: millis, retryFor: millis };
 const request = { method: text, query: object, body: object, headers: object, ...attempts, signal };
 
-/** @satisfies {Record<string, Record<string, Kind>>} */
+/**
+ * The options that each call accepts, by the call's name in error messages.
+ *
+ * @satisfies {Record<string, Record<string, Kind>>}
+ */
 const CALLS = {
   BlockDb: {
     ...{ token: orNull(ofType("a string or a function", "string", "function")), login: orNull(object) },
@@ -107,14 +115,18 @@ const CALLS = {
   requestText: request,
 };
 
-/** If one of these is undefined by mistake, the call must not go on without it. */
+/**
+ * Options that must not be explicitly undefined, because a write would then silently lose its condition or its end
+ * user.
+ */
 const NEVER_UNDEFINED = ["ifSequence", "onBehalfOf"];
 
-/** Stands for the options of a put whose value was probably forgotten. `checked` refuses it. */
+/** A sentinel for the options of a put whose value argument was probably forgotten. `checked` rejects it. */
 const VALUE_FORGOTTEN = {};
 
 /**
- * The options of a put that was given none. `put(key, { table })` must not write its options into the default table.
+ * Returns the default options of a put: `{}`, or the sentinel `VALUE_FORGOTTEN` if the value looks like an options
+ * object. Otherwise `put(key, { table })` would store its options as a value in the default table.
  *
  * @param {unknown} value
  * @returns {{}}
@@ -125,7 +137,8 @@ export function defaultPutOptions(value) {
 }
 
 /**
- * Returns the options of a call. Throws a `TypeError` if the call lacks one of them, or if one has another type.
+ * Validates and returns the options of a call. Throws a `TypeError` for an unknown option, an option of the wrong type,
+ * or a surplus argument.
  *
  * @template T
  * @param {keyof typeof CALLS} call
@@ -161,7 +174,8 @@ export function checked(call, options, surplus = []) {
 }
 
 /**
- * A text may be confidential, so only its type is shown.
+ * Describes an invalid option for an error message. Strings, objects and functions may be confidential, so only their
+ * type is shown.
  *
  * @param {unknown} value
  */

@@ -1,4 +1,4 @@
-// Proves the entries of a scan by the receipts that come with its pages.
+// Verifies the entries of a scan by the receipts embedded in its pages, which saves a request for each entry.
 
 import { Fields } from "./codec.js";
 import { StaleCheckpointError } from "./errors.js";
@@ -14,18 +14,30 @@ import { parseReceipt } from "./verifier/receipt.js";
  * @import { Checkpoint as Note } from "./verifier/checkpoint.js"
  */
 
-/** A receipt contains no nested object, so the first brace outside a string ends it. */
+/**
+ * Matches a `receipt` field in a page's JSON. A receipt has no nested objects, so the first closing brace outside a
+ * string ends it.
+ */
 const RECEIPT = /"receipt"\s*:\s*(\{[^"{}\\]*(?:"[^"\\]*(?:\\.[^"\\]*)*"[^"{}\\]*)*\})/g;
 
 /**
- * One verified scan. A receipt that is absent, stale or lacks signatures is fetched by itself. So is the receipt of an erasable
- * value, because the value may be erased before the iterator reaches it.
+ * Verifies the entries of one scan by the receipts embedded in its pages. If an entry's embedded receipt is missing,
+ * stale or lacks signatures, the receipt is fetched separately. So is the receipt of an erasable value, which may be
+ * erased before the iterator reaches it.
  */
 export class PageReceipts {
   #prover;
-  /** @type {Map<TrustedLedger, Note | undefined>} The checkpoints that the receipts of the current page must reach. */
+  /**
+   * For each ledger, the oldest checkpoint that a receipt of the current page may have.
+   *
+   * @type {Map<TrustedLedger, Note | undefined>}
+   */
   #before = new Map();
-  /** @type {WeakMap<Entry, Served>} */
+  /**
+   * The embedded receipt of each listed entry, not yet checked.
+   *
+   * @type {WeakMap<Entry, Served>}
+   */
   #served = new WeakMap();
   #cosigned = false;
   #erasable = false;
@@ -36,7 +48,8 @@ export class PageReceipts {
   }
 
   /**
-   * Fetches a page with receipts instead of values and authors.
+   * Fetches a page with embedded receipts in place of values and authors. Once the table is known to be erasable, it
+   * fetches only the keys.
    *
    * @param {Call} call
    * @param {(page: Fields) => Page<Entry>} read
@@ -49,7 +62,7 @@ export class PageReceipts {
     const kind = this.#cosigned || ledgers[0].threshold > 1 ? "cosigned" : "true";
     const query = { ...call.query, authors: undefined, keys_only: true, _receipts: this.#erasable ? undefined : kind };
     return trust.http.send({ ...call, query }, (body) => {
-      // Each receipt becomes a string, so that the strict parser and the caller get its original text.
+      // Wrap each receipt in a JSON string, so that the strict parser and the caller get its original text.
       const fields = Fields.ofSuccess(body.replace(RECEIPT, (_field, text) => `"receipt":${JSON.stringify(text)}`));
       const page = read(fields);
       for (const [i, listed] of fields.list("entries").entries()) {
@@ -63,7 +76,9 @@ export class PageReceipts {
   }
 
   /**
-   * @param {Entry} claimed an entry of the current page
+   * Verifies a listed entry, and returns the entry that its receipt proves.
+   *
+   * @param {Entry} claimed an unverified entry of the current page
    * @returns {Promise<Entry>}
    */
   async confirm(claimed) {

@@ -1,37 +1,62 @@
-// Lists that come in pages.
+// Cursor-based pagination, and the warnings that come with pages.
 
 /**
  * @import { Fields } from "./codec.js"
  * @import { Listing, SearchNotes } from "./types.js"
  */
 
-/** @param {Fields} page Returns why its list may lack something. */
+/**
+ * Returns a response's warnings and recording gaps (`breaks`), which say why its result may be incomplete.
+ *
+ * @param {Fields} page
+ */
 export function notesIn(page) {
   const [warnings, breaks] = ["warnings", "breaks"].map((name) => (page.has(name) ? page.texts(name) : []));
   return { warnings, breaks };
 }
 
-/** Which pages a read fetches, and what the server has said about them. */
+/** The pagination state of one read, and the warnings and recording gaps reported for that read. */
 export class Paging {
   onePage = false;
-  /** Whether only the position of the cursor counts, and not its moment. */
+  /**
+   * Whether the cursor comes from an untrusted user. The server then uses only the cursor's position, not its snapshot.
+   */
   untrusted = false;
-  /** @type {string | undefined} */
+  /**
+   * The cursor of the first page to fetch; undefined to start at the beginning.
+   *
+   * @type {string | undefined}
+   */
   start;
-  /** @type {string | undefined} */
+  /**
+   * The cursor after the last fetched page; undefined at the end of the list.
+   *
+   * @type {string | undefined}
+   */
   following;
   /** @type {SearchNotes} */
   notes = { searched: "", warnings: [], breaks: [] };
-  /** @type {string | undefined} Replaces the server's sentence about expired records. */
+  /**
+   * If set, replaces the server's warning about records that have expired since the requested point in time.
+   *
+   * @type {string | undefined}
+   */
   expiryWarning;
   #report;
 
-  /** @param {(sentence: string) => void} [report] gets each new sentence. A read that the client makes for itself has none */
+  /**
+   * @param {(sentence: string) => void} [report] is called once for each distinct warning or recording gap. The
+   *     client's internal reads omit it
+   */
   constructor(report) {
     this.#report = report;
   }
 
-  /** @param {Partial<SearchNotes>} notes of one answer of the server */
+  /**
+   * Records the warnings and recording gaps of one server response, and applies `expiryWarning`.
+   *
+   * @param {Partial<SearchNotes>} notes
+   */
   noteAnswer({ warnings = [], breaks }) {
     this.note({
       warnings: warnings.map((one) => (one.includes("since_expired") && this.expiryWarning) || one),
@@ -39,7 +64,11 @@ export class Paging {
     });
   }
 
-  /** @param {Partial<SearchNotes>} notes */
+  /**
+   * Records warnings and recording gaps, and reports the new ones.
+   *
+   * @param {Partial<SearchNotes>} notes
+   */
   note({ warnings = [], breaks = [] }) {
     for (const sentence of [...warnings, ...breaks]) {
       if (!this.notes.warnings.includes(sentence) && !this.notes.breaks.includes(sentence)) {
@@ -50,7 +79,11 @@ export class Paging {
     this.notes.warnings = [...new Set([...this.notes.warnings, ...warnings])];
   }
 
-  /** @param {string} what */
+  /**
+   * Throws a `TypeError` if the caller requested a single page. Reads that can only be verified as a whole call this.
+   *
+   * @param {string} what names the read in the error message
+   */
   requireWhole(what) {
     if (this.onePage) {
       throw new TypeError(`${what} is checked as a whole, and has no cursor: iterate over it, or pass verify: false`);
@@ -59,7 +92,7 @@ export class Paging {
 }
 
 /**
- * Makes the list of a read, which can also give single pages.
+ * Wraps a paginated read in a `Listing`, which can be iterated as a whole or fetched one page at a time.
  *
  * @template T
  * @param {(sentence: string) => void} report
@@ -81,6 +114,6 @@ export function pageable(report, read) {
   };
   const whole = new Paging(report);
   const listing = Object.assign(read(whole), whole.notes, { page });
-  whole.notes = listing; // The read then fills in the list's own fields.
+  whole.notes = listing; // The read then stores its warnings directly in the listing's properties.
   return listing;
 }

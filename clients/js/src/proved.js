@@ -19,42 +19,56 @@ import { beginCheckedState, fetchBreaks, isShown } from "./warnings.js";
  * @import { ProvedPage, Question } from "./verifier/state.js"
  * @import { ProvedTail } from "./verifier/tail.js"
  * @typedef {Parameters<Prover["complete"]>[0]} Revision
- * @typedef {Pick<Question, "kind" | "key" | "end"> & HistoryOptions & {tails?: Map<string, ProvedTail>, paging?: Paging}} Asked
+ * @typedef {Pick<Question, "kind" | "key" | "end"> & HistoryOptions & {tails?: Map<string, ProvedTail>, paging?:
+ *     Paging}} Asked a read's query, together with its options
  */
 
 /**
- * A page as the server has sent it, and what it proves. With `receipt`, its revision comes from the tail.
+ * One checked page of a state proof, with its JSON. `receipt` is set if the page's revision comes from the tail (the
+ * entries written since the table's last root).
  *
  * @typedef {ProvedPage & { json: string, receipt?: string }} Page
  */
 
-/** With this many transactions whose blocks are not known yet, a write asks for them instead of the next read. */
+/**
+ * Bounds the backlog of committed transactions whose blocks are unknown. At each multiple of this count, the write
+ * looks them up instead of leaving that to the next read.
+ */
 const TRANSACTIONS_MAX = 100;
 
 /** @param {string} json */
 const oneLine = (json) => `${json.replace(/[\r\n]/g, "").trim()}\n`;
 
-/** The reads that are proved by proofs of state, and what they must know of the client's own writes. */
+/**
+ * Implements reads that are checked by state proofs, which also prove absence and completeness. It tracks this client's
+ * transactions, so that reads see the client's own writes.
+ */
 export class ProvedReads {
   #trust;
   /**
-   * The transactions whose blocks in other shards are not known yet.
+   * The ids of this client's committed transactions whose blocks in other shards are not yet known.
    *
    * @type {Set<string>}
    */
   #transactions = new Set();
   /**
-   * For each ledger and table, the last get with `maxAge` that read the present, and whether a call is replacing it.
+   * Serves gets with `maxAge`. For each ledger id and table: when the last fresh read began (by `performance.now`), the
+   * block count that it saw, and whether another call has begun to refresh it.
    *
    * @type {Map<string, {begun: number, blocks: number, renewed?: boolean}>}
    */
   #presents = new Map();
-  /** @type {Map<string, ProvedTail> | undefined} Undefined if every get waits for a root. */
+  /**
+   * The latest checked tail for each ledger id and table. Undefined without `fastGet`, where a get waits for a new
+   * table root instead.
+   *
+   * @type {Map<string, ProvedTail> | undefined}
+   */
   #tails;
 
   /**
    * @param {Trust} trust
-   * @param {boolean} [fastGet] whether a get accepts a tail
+   * @param {boolean} [fastGet] whether a get may be proved by an older root and the entries since then (the tail)
    */
   constructor(trust, fastGet) {
     this.#trust = trust;
@@ -62,7 +76,8 @@ export class ProvedReads {
   }
 
   /**
-   * Makes later reads at least as new as all parts of a transaction. It is done, so this does not fail.
+   * Records a committed transaction, so that later reads see its writes in every shard. Never throws, because the write
+   * has already succeeded.
    *
    * @param {Written} written
    * @param {AbortSignal} [signal]
@@ -74,7 +89,8 @@ export class ProvedReads {
   }
 
   /**
-   * Only the bundle of a transaction names its block in each shard.
+   * Finds the blocks of the recorded transactions, and makes later reads cover those blocks. With shards this fetches
+   * each transaction's bundle, because only the bundle names the block in every shard.
    *
    * @param {AbortSignal} [signal]
    */
@@ -113,7 +129,8 @@ export class ProvedReads {
   }
 
   /**
-   * Now and then a call reads the present. The others demand a state that is at least as new, and need no new signature.
+   * Reads a key from a state that is at most `maxAge` milliseconds old. An occasional call reads the current state. The
+   * other calls only require a state at least as new as that one, so they need no new signature.
    *
    * @param {Prover} prover
    * @param {Asked} asked
@@ -129,7 +146,7 @@ export class ProvedReads {
     const ledger = await this.#trust.holder(table, key, signal);
     const known = this.#presents.get(ledger.id + table);
     if (known) {
-      // One call renews the state after half of the age, so that the others go on meanwhile.
+      // After half of `maxAge`, one call refreshes the state, while concurrent calls keep using the old one.
       if (begun - known.begun < (known.renewed ? maxAge : maxAge / 2)) {
         const pages = pagesOf(prover, ledger, { table, kind, key, atLeast: known.blocks }, { aged: true, tails });
         return yield* revisionsIn(pages, table, new Map());
@@ -154,7 +171,7 @@ export class ProvedReads {
     for await (const revision of this.#revisions(prover, { ...options, kind: "history", key: toKey(key) })) {
       const entry = await prover.complete(revision);
       if (options.reverse) {
-        held.push(entry); // A proof begins with the oldest revision.
+        held.push(entry); // Buffer the history, because a proof lists it oldest first.
       } else {
         yield entry;
       }
@@ -182,7 +199,7 @@ export class ProvedReads {
   }
 
   /**
-   * The newest revision of each key of a range, also if it is a delete or has expired.
+   * Yields the latest revision of each key in a range, even if that revision is a delete or has expired.
    *
    * @param {Prover} prover
    * @param {ScanOptions} options
@@ -199,7 +216,7 @@ export class ProvedReads {
   }
 
   /**
-   * The same for one key; undefined if it has no entry.
+   * Returns a key's latest revision, even if it is a delete or has expired. Returns undefined if the key has no entry.
    *
    * @param {Uint8Array} key
    * @param {HistoryOptions} options
@@ -213,6 +230,8 @@ export class ProvedReads {
   }
 
   /**
+   * Fetches and checks a complete state proof, and returns it as a proof file with one JSON object on each line.
+   *
    * @param {ProofOptions} options
    * @returns {Promise<string>}
    */
@@ -234,7 +253,8 @@ export class ProvedReads {
         lines.push(oneLine(json));
       }
     }
-    // Older checkers refuse a file that names its cut, so it does that only if it must.
+    // Older verifiers reject a file that names its cross-shard snapshot (`cut`), so add that line only if the file
+    // needs it.
     const { heights, micros } = parseAt(options.at);
     const cutsPresent = cut && !heights && micros === undefined;
     if (late.length > 0 || (cutsPresent && !(await this.#answers(lines.join(""), question, options.signal)))) {
@@ -247,9 +267,10 @@ export class ProvedReads {
   }
 
   /**
-   * Whether the pages of a cut also show the newest state of each shard.
+   * Returns whether the pages of a cross-shard snapshot also verify as each shard's current state, so that the proof
+   * file need not name the snapshot.
    *
-   * @param {string} pages
+   * @param {string} pages one page on each line
    * @param {Question} question
    * @param {AbortSignal} [signal]
    */
@@ -259,7 +280,8 @@ export class ProvedReads {
   }
 
   /**
-   * The revisions of all shards, merged by their keys. A late write is the newest revision of its key.
+   * Yields the proved revisions of all shards in key order (a k-way merge). A late write, which a shard applied after
+   * the snapshot that has its commit, is the latest revision of its key.
    *
    * @param {Prover} prover
    * @param {Asked} asked
@@ -290,7 +312,8 @@ export class ProvedReads {
   }
 
   /**
-   * The pages of each shard that has a part of the answer, and the late writes that belong to it.
+   * Resolves a query's snapshot. Returns a lazy page iterator for each shard involved, and the late writes that match
+   * the query (see `Moment.late`).
    *
    * @param {Prover} prover
    * @param {Asked} asked
@@ -313,7 +336,7 @@ export class ProvedReads {
       if (!proved) {
         throw new UnprovedError(`the server has no receipt for entry ${entry.sequence} of a transaction`, entry.bundle);
       }
-      // A proof of state has no times. An entry must look the same whichever proof it comes from.
+      // Drop the timestamp: state proofs have none, and an entry must look the same whichever proof it comes from.
       late.push({ bundle: entry.bundle, revision: { ...factsOf(proved), timestamp: undefined } });
     }
     const shards = used.map((ledger) => {
@@ -326,13 +349,15 @@ export class ProvedReads {
 }
 
 /**
- * Fetches and checks the pages of a shard. The first page about the present must have all remembered blocks.
+ * Fetches, checks and yields one shard's pages of a state proof. For the current state, the first page must cover the
+ * remembered checkpoint.
  *
  * @param {Prover} prover
  * @param {TrustedLedger} ledger
  * @param {Question} question
- * @param {{limit?: number, aged?: boolean} & Pick<Asked, "tails">} options with `aged`, any state of the question's `atLeast`
- *   will do. With `tails`, the present of a key may come with a tail
+ * @param {{limit?: number, aged?: boolean} & Pick<Asked, "tails">} options `limit` is the page size. With `aged`, any
+ *     state of at least `question.atLeast` blocks suffices. With `tails`, the current state of a key may be proved by a
+ *     tail
  * @returns {AsyncGenerator<Page>}
  */
 async function* pagesOf(prover, ledger, question, { limit, aged, tails }) {
@@ -380,7 +405,8 @@ async function* pagesOf(prover, ledger, question, { limit, aged, tails }) {
 }
 
 /**
- * The question of a scan. A scan with both a prefix and bounds proves the whole prefix.
+ * Converts a scan's range to a state proof query. If the scan has both a prefix and bounds, the proof covers the whole
+ * prefix.
  *
  * @param {Range} range
  * @returns {Pick<Question, "kind" | "key" | "end">}
@@ -391,6 +417,8 @@ function listOf(range) {
 }
 
 /**
+ * Builds the request for the first page of a state proof, or for the page after `previous`.
+ *
  * @param {Question} question
  * @param {Page} [previous]
  * @param {number} [limit]
@@ -406,9 +434,11 @@ function pageCall({ table, kind, key, end, at }, previous, limit) {
 }
 
 /**
+ * Yields the revisions of checked pages, each with its proof.
+ *
  * @param {AsyncGenerator<Page>} pages
  * @param {string} table
- * @param {Map<string, unknown>} replaced the keys to leave out, in base64
+ * @param {Map<string, unknown>} replaced the keys to omit because a late write supersedes them, in base64
  * @returns {AsyncGenerator<Revision, void>}
  */
 async function* revisionsIn(pages, table, replaced) {

@@ -21,16 +21,16 @@ import { beginCheckedState, isShown, notedAbsence } from "./warnings.js";
  */
 
 /**
- * Whether an entry of a list answers the question, given the entry before it.
+ * Tests whether an entry of a list matches the query, and is in order after the previous entry.
  *
  * @typedef {(entry: Entry, previous?: Entry) => boolean | Promise<boolean>} Fits
  */
 
-/** How many receipts of a list are fetched at the same time. */
+/** The number of a list's receipts that are fetched concurrently. */
 const PROOFS_AT_ONCE = 8;
 
 /**
- * A text for a condition of `find`. Put input from users into a condition only with this.
+ * Quotes a string as a literal for a `find` condition. Always use this function for user input, to prevent injection.
  *
  * @param {string} text
  * @returns {string}
@@ -52,7 +52,8 @@ export function startsWith(key, prefix) {
 }
 
 /**
- * The bounds of a scan as bytes, and the test that a list keeps to them and to its order.
+ * Returns a scan's bounds as bytes, and the predicate `fits`. It tests that an entry is within the bounds, and strictly
+ * follows the previous entry in scan order.
  *
  * @param {Range} range
  * @param {boolean} [reverse]
@@ -71,9 +72,11 @@ export function rangeOf(range, reverse = false) {
 }
 
 /**
+ * Parses one page of entries.
+ *
  * @param {Fields} page
- * @param {string} name
- * @param {Parameters<typeof readEntry>[1]} known
+ * @param {string} name the response field that has the entries
+ * @param {Parameters<typeof readEntry>[1]} known the properties that all entries of the page share
  * @returns {Page<Entry> & ReturnType<typeof notesIn>}
  */
 export function readPage(page, name, known) {
@@ -89,6 +92,8 @@ export function readPage(page, name, known) {
 }
 
 /**
+ * Follows the cursors of a paginated read, and yields the items of each page. Records the pages' warnings in `paging`.
+ *
  * @template T
  * @param {(cursor?: string) => Promise<Page<T> & Partial<ReturnType<typeof notesIn>> | undefined>} fetchPage
  * @returns {AsyncGenerator<T[]>}
@@ -104,11 +109,11 @@ export async function* pages(fetchPage, paging = new Paging()) {
     yield page?.items ?? [];
     cursor = page?.cursor;
   } while (cursor !== undefined && !paging.onePage);
-  paging.following = cursor; // A reader that has stopped within the page gets no cursor.
+  paging.following = cursor; // Set last, so that a caller that stops within a page gets no cursor.
 }
 
 /**
- * The entries of all pages. With `prove`, each one is proved, and must fit the question.
+ * Yields the entries of all pages. If `prove` is given, each entry is verified with it, and must then satisfy `fits`.
  *
  * @param {(cursor?: string) => Promise<Page<Entry> | undefined>} fetchPage
  * @param {((entry: Entry) => Promise<Entry>) | undefined} prove
@@ -140,10 +145,12 @@ export async function* listing(fetchPage, prove, fits, paging) {
 }
 
 /**
- * What a get answers if this proved entry is the newest one of its key.
+ * Converts a key's latest verified entry to the result of a get: undefined for a delete or an expired value. Throws if
+ * the value is erased or withheld.
  *
  * @param {Entry | undefined} entry
- * @param {number} [time] judges expiry. Default: the client's clock
+ * @param {number} [time] for the expiry check, in microseconds since the Unix epoch. Default: now, by the client's
+ *     clock
  */
 export function presentOf(entry, time) {
   if (!entry || !isPresent(entry, time)) {
@@ -156,13 +163,18 @@ export function presentOf(entry, time) {
 }
 
 /**
- * The test that the rows of a search meet its condition, and come in its order and once.
+ * Returns a stateful predicate that checks the results of a `find`: each entry must meet the condition, be in the
+ * requested order, and occur only once.
  *
  * @param {FindOptions} options
  * @returns {Fits}
  */
 function searched(options) {
-  /** @type {Matcher | undefined} It is made late, so that the server refuses a wrong condition, as it does without keys. */
+  /**
+   * Created lazily, so that an invalid condition fails with the server's error, as it does in an unverified read.
+   *
+   * @type {Matcher | undefined}
+   */
   let matcher;
   let last = "";
   const seen = new Set();
@@ -178,7 +190,7 @@ function searched(options) {
   };
 }
 
-/** The reads outside of transactions. */
+/** Implements reads outside transactions, either unverified or verified by receipts. */
 export class Reads {
   #http;
   #trust;
@@ -186,8 +198,8 @@ export class Reads {
 
   /**
    * @param {Http} http
-   * @param {Trust | undefined} trust
-   * @param {boolean} receiptsSuffice
+   * @param {Trust | undefined} trust undefined if the client has no public keys
+   * @param {boolean} receiptsSuffice false if the client has the option `proved`, which demands state proofs
    */
   constructor(http, trust, receiptsSuffice) {
     this.#receiptsSuffice = receiptsSuffice;
@@ -195,7 +207,11 @@ export class Reads {
     this.#trust = trust;
   }
 
-  /** @returns {Trust} */
+  /**
+   * Returns the client's trust state. Throws a `TypeError` if the client has no public keys.
+   *
+   * @returns {Trust}
+   */
   trust() {
     if (!this.#trust) {
       throw new TypeError("nothing can be verified without the ledger's public keys: give the client the option keys");
@@ -203,13 +219,18 @@ export class Reads {
     return this.#trust;
   }
 
-  /** @param {ReadOptions} options */
+  /**
+   * Returns whether a call must be verified: as its options specify, or by default if the client has public keys.
+   *
+   * @param {ReadOptions} options
+   */
   verifies(options) {
     return asksToVerify(options) ?? this.#trust !== undefined;
   }
 
   /**
-   * What proves the entries of a call; undefined if the call verifies nothing.
+   * Creates the `Prover` for a call, or returns undefined if the call is unverified. Throws a `TypeError` if the client
+   * demands state proofs, for which receipts are no substitute.
    *
    * @param {ReadOptions} options
    * @returns {Prover | undefined}
@@ -253,6 +274,8 @@ export class Reads {
   }
 
   /**
+   * Gets a key without verification. Returns undefined if the server reports the key as absent.
+   *
    * @param {string} table
    * @param {Uint8Array} key
    * @param {GetOptions} options
@@ -268,6 +291,9 @@ export class Reads {
   }
 
   /**
+   * Gets a key in a past snapshot, verifies the entry by its receipt, and checks that the entry belongs to the
+   * snapshot.
+   *
    * @param {Prover} prover
    * @param {string} table
    * @param {Uint8Array} key
@@ -281,7 +307,7 @@ export class Reads {
       if (!(error instanceof RefusedError && error.code === "Erased")) {
         throw error;
       }
-      // The refusal proves nothing. A listing names the entry, whose receipt tells.
+      // The error "Erased" proves nothing. Find the entry with a scan, so that its receipt can be checked.
       const ledger = moment.heights.size === 1 ? [...moment.heights.keys()][0] : undefined;
       const call = pageCall("scan", { prefix: key, ledger }, { ...asked, pageSize: 1 });
       const [first] = (await this.#http.json(call, (page) => readPage(page, "entries", { table }))).items;
@@ -322,6 +348,8 @@ export class Reads {
   }
 
   /**
+   * Yields the entries of the route "scan" or "find", and verifies each one if `prover` is given.
+   *
    * @param {Prover | undefined} prover
    * @param {string} path
    * @param {Query} query
@@ -342,7 +370,8 @@ export class Reads {
     const pagesAt = (at) => async (cursor) => {
       const call = pageCall(path, { ...query, authors: options.authors }, { ...options, at }, cursor, paging);
       const read = await (receipts ? receipts.fetchPage(call, readEntries) : this.#http.json(call, readEntries));
-      // A server of 0.3.0 follows the cursor of another scan out of the range. Asking again would not help.
+      // A 0.3.0 server accepts the cursor of another scan, and may then return keys outside the range. A retry would
+      // not help.
       if (path === "scan" && paging.start && !read.items.every((entry) => fits(entry))) {
         throw new MalformedAnswerError("the page has a key outside the range; the cursor may belong to another scan");
       }
@@ -387,6 +416,8 @@ export class Reads {
   }
 
   /**
+   * Yields a key's history, and verifies each revision if `prover` is given.
+   *
    * @param {Prover | undefined} prover
    * @param {Uint8Array} key
    * @param {HistoryOptions} options
@@ -413,7 +444,7 @@ export class Reads {
     const ledger = await prover.ledgerOf({ table, key, ledgerId });
     const moment = await proveMoment(prover, table, asked, [ledger]);
     prover.verdict.unproved.add("complete");
-    // The route knows no moment, so it also lists later revisions.
+    // The history route has no parameter `at`, so skip the revisions that are later than the snapshot.
     for await (const entry of revisions) {
       if (await moment.includes(entry)) {
         yield entry;
@@ -461,6 +492,9 @@ export class Reads {
 }
 
 /**
+ * Passes a page's counts of missing and unreadable field values (`gaps`) to `onGaps`. Notes in the verdict if the
+ * condition may have missed records because of such values.
+ *
  * @param {Fields} page
  * @param {Pick<FindOptions, "onGaps" | "where" | "verdict">} options
  */
@@ -484,7 +518,8 @@ export function reportGaps(page, { onGaps, where, verdict }) {
 }
 
 /**
- * The heights of a proved moment, with the time that judges expiry if that is not now.
+ * Formats a proved snapshot as the parameter `at`: its heights, followed with `sinceExpired` by the time for expiry
+ * checks. Returns undefined for the present.
  *
  * @param {Moment} moment
  * @param {GetOptions} options
@@ -494,7 +529,8 @@ function datedAt({ at }, options) {
 }
 
 /**
- * A cursor contains its moment, so only the first page names one, unless the cursor is untrusted.
+ * Builds the request for one page of a list. A cursor includes its snapshot, so `at` is sent only for the first page,
+ * or with an untrusted cursor.
  *
  * @param {string} path
  * @param {Query} query

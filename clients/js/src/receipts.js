@@ -1,4 +1,4 @@
-// Proves single entries by their receipts, and transactions by their bundles.
+// Verifies single entries by their receipts (inclusion proofs), and transactions by their bundles.
 
 import { Entry } from "./entry.js";
 import { absentIf, UnprovedError } from "./errors.js";
@@ -24,9 +24,9 @@ import { checkWitnesses } from "./verifier/witnesses.js";
  */
 
 /**
- * @typedef {{text: string, receipt: Receipt}} Served
- * @typedef {{table: string, key: Uint8Array, sequence?: number, ledgerId?: string, witnesses?: Policy}} Wanted an entry; without
- *   a sequence the newest one of its key. `ledgerId` says whose system table is meant
+ * @typedef {{text: string, receipt: Receipt}} Served a receipt from the server, parsed but not yet checked
+ * @typedef {{table: string, key: Uint8Array, sequence?: number, ledgerId?: string, witnesses?: Policy}} Wanted
+ *     identifies an entry; without `sequence`, the key's latest one. `ledgerId` selects the shard of a system table
  */
 
 /**
@@ -39,11 +39,11 @@ export function fetchReceipt(http, call) {
 }
 
 /**
- * Checks a receipt, and remembers its checkpoint.
+ * Checks a receipt, and advances the ledger's remembered checkpoint to the receipt's. Returns what the receipt proves.
  *
  * @param {TrustedLedger} ledger
  * @param {Served} served
- * @param {Note} [before] the checkpoint that was remembered when the call asked
+ * @param {Note} [before] the checkpoint that was remembered when the request was sent
  * @param {AbortSignal} [signal]
  * @param {TrustedLedger["signers"]} [signers] by default, only current keys count
  */
@@ -54,10 +54,14 @@ export async function acceptReceipt(ledger, { receipt, text }, before, signal, s
   return { ...proved, text };
 }
 
-/** Fetches and checks the evidence of one call, and fills in its verdict. */
+/** Fetches and checks the proofs for one client call, and fills in that call's `Verdict`. */
 export class Prover {
-  /** @type {Set<TrustedLedger>} The ledgers that have shown a checkpoint in this call. */
-  #heard = new Set();
+  /**
+   * The ledgers for which this call has checked a checkpoint.
+   *
+   * @type {Set<TrustedLedger>}
+   */
+  #checkedLedgers = new Set();
 
   /**
    * @param {Trust} trust
@@ -70,13 +74,14 @@ export class Prover {
   }
 
   /**
-   * Notes a checkpoint whose signatures are checked.
+   * Records that this call has checked a checkpoint of the ledger, and adds the trusted keys that signed it to the
+   * verdict. The caller must have checked the signatures.
    *
    * @param {TrustedLedger} ledger
    * @param {Note} checkpoint
    */
   note(ledger, { origin, signatures }) {
-    this.#heard.add(ledger);
+    this.#checkedLedgers.add(ledger);
     for (const key of ledger.signers.flat()) {
       if (key.name === origin && signatures.some(({ name, id }) => name === key.name && id === key.id)) {
         this.verdict.keys.add(keyText(key));
@@ -85,17 +90,19 @@ export class Prover {
   }
 
   /**
-   * Checks the newest checkpoint of those ledgers that have given no evidence. A server that was rewound has lost keys, and
-   * that must not pass for absence.
+   * Fetches and checks the latest checkpoint of each ledger that has supplied no proof in this call. Otherwise records
+   * lost in a rollback of the server would simply appear absent.
    *
    * @param {TrustedLedger[]} ledgers
    */
   async checkSilent(ledgers) {
-    const silent = ledgers.filter((ledger) => !this.#heard.has(ledger));
+    const silent = ledgers.filter((ledger) => !this.#checkedLedgers.has(ledger));
     await Promise.all(silent.map(async (ledger) => this.note(ledger, await ledger.newest(this.signal))));
   }
 
   /**
+   * Returns the ledger that holds an entry: the key's shard or, for a system table, the ledger `ledgerId`.
+   *
    * @param {Wanted} wanted
    * @returns {Promise<TrustedLedger>}
    */
@@ -106,7 +113,8 @@ export class Prover {
   }
 
   /**
-   * What the receipt of an entry proves. Undefined if the server says that there is none.
+   * Fetches and checks an entry's receipt, and returns what it proves. Returns undefined if the server reports no such
+   * entry.
    *
    * @param {Wanted} wanted
    * @returns {Promise<(Proved & {text: string}) | undefined>}
@@ -118,7 +126,7 @@ export class Prover {
     const query = { sequence, ledger: table.startsWith("_") ? ledger.parameter : undefined, witnessed: !!witnesses };
     /** @param {boolean} cosigned */
     const prove = async (cosigned) => {
-      // Witnesses cosign only from time to time, so their checkpoint may be older than the remembered one.
+      // Witnesses cosign only periodically, so accept a witnessed checkpoint that is older than the remembered one.
       const before = witnesses ? undefined : await ledger.floor(signal);
       const call = { ...keyRoute("receipt", table, key, { ...query, cosigned }), signal };
       const served = await fetchReceipt(this.trust.http, call).catch(absentIf("NotFound"));
@@ -132,12 +140,13 @@ export class Prover {
   }
 
   /**
-   * Checks that a receipt proves the wanted entry, and remembers its checkpoint.
+   * Checks that a receipt proves the wanted entry, and advances the remembered checkpoint. Returns what the receipt
+   * proves.
    *
    * @param {TrustedLedger} ledger
    * @param {Wanted} wanted
    * @param {Served} served
-   * @param {Note | undefined} before the floor when the receipt was requested
+   * @param {Note | undefined} before the oldest acceptable checkpoint, determined when the receipt was requested
    */
   async accept(ledger, { table, key, sequence, witnesses }, served, before) {
     const { signal } = this;
@@ -155,7 +164,8 @@ export class Prover {
   }
 
   /**
-   * Like `receipt`, as an entry.
+   * Fetches and checks an entry's receipt, and returns the verified entry. Returns undefined if the server reports no
+   * such entry.
    *
    * @param {Wanted} wanted
    * @returns {Promise<Entry | undefined>}
@@ -166,7 +176,8 @@ export class Prover {
   }
 
   /**
-   * Makes an entry of proved facts. If a put lacks its value, it finds out whether the ledger records an erasure.
+   * Builds an `Entry` from proved facts. If a put lacks its value, this looks for a receipt in `_erasures`, to
+   * distinguish an erased value from a withheld one.
    *
    * @param {Facts & Required<Pick<Facts, "proof">> & {saltLength: number}} facts
    * @returns {Promise<Entry>}
@@ -177,7 +188,7 @@ export class Prover {
     }
     const key = new Uint8Array(8);
     new DataView(key.buffer).setBigUint64(0, BigInt(facts.sequence));
-    // Only a value with a salt can be erased. A server of release 0.1.0 shows erasures only to auditors.
+    // Only a salted value can be erased. A 0.1.0 server shows erasures only to auditors, so tolerate "Forbidden".
     const erasure =
       facts.saltLength > 0
         ? await this.receipt({ table: "_erasures", key, ledgerId: facts.ledgerId }).catch(absentIf("Forbidden"))
@@ -191,7 +202,8 @@ export class Prover {
   }
 
   /**
-   * Proves an entry that came without a proof. All of the result is from the receipt, whose value may be erased by now.
+   * Verifies an entry that came without a proof, by fetching its receipt. The result is built from the receipt alone,
+   * so it lacks the value if that has been erased since.
    *
    * @param {Entry} claimed
    * @returns {Promise<Entry>}
@@ -208,9 +220,9 @@ export class Prover {
   }
 
   /**
-   * The checked bundle of a transaction.
+   * Fetches and checks a transaction's bundle. Returns the bundle's JSON, and its part for each ledger.
    *
-   * @param {string} transaction
+   * @param {string} transaction the transaction's id
    */
   bundle(transaction) {
     const { trust, signal } = this;
@@ -229,8 +241,10 @@ export class Prover {
   }
 
   /**
+   * Checks the signatures of the checkpoint in each part of a bundle.
+   *
    * @param {{receipt: Receipt}[]} parts
-   * @param {string} evidence
+   * @param {string} evidence the bundle's text, which is attached to errors
    */
   async checkSigned(parts, evidence) {
     for (const { checkpoint } of parts.map(({ receipt }) => receipt)) {
@@ -239,7 +253,8 @@ export class Prover {
   }
 
   /**
-   * Checks that valid parts have each key in its shard, and remembers their checkpoints.
+   * Checks that every key in a transaction's verified parts is in its correct shard, and advances the remembered
+   * checkpoints.
    *
    * @param {Pick<Part, "outcome" | "entries">[]} parts
    * @param {string} evidence
@@ -257,14 +272,18 @@ export class Prover {
     }
     for (const { outcome } of parts) {
       const ledger = await trust.ledger(outcome.header.ledgerId, signal);
-      // A commit is final, so an older checkpoint of the same history will do.
+      // A commit is final, so any checkpoint of the same history suffices, however old.
       await ledger.advance(outcome.checkpoint, undefined, signal);
       this.note(ledger, outcome.checkpoint);
     }
   }
 }
 
-/** @param {Proved & {text: string}} proved */
+/**
+ * Converts what a receipt proves to the properties of an `Entry`.
+ *
+ * @param {Proved & {text: string}} proved
+ */
 export function factsOf({ table, key, value, deleted, sequence, author, expiresAt, saltLength, header, text, signed }) {
   const { ledgerId, height, timestamp } = header;
   return {

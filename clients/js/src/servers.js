@@ -1,25 +1,33 @@
-/** So many writes in a row must name one leader. Writes that are spread over shards hardly ever do. */
+/**
+ * The number of consecutive writes that must name the same Raft leader before the client switches to that leader.
+ * Writes that are spread over shards rarely reach it.
+ */
 const WRITES_TO_FOLLOW = 32;
 
-/** The leader may have no address here, or one that fails. */
+/** The minimum milliseconds between two searches for the leader's address, which may be unlisted or unreachable. */
 const SEARCH_PAUSE = 30_000;
 
 /**
- * The addresses that the user has given. Calls go to one of them until it fails, or until another one turns out to lead.
- * Servers name the leader only by its id, so credentials never go to any other address.
+ * Selects one of the configured server addresses. Calls go to the current address until it fails, or until another one
+ * is found to be the Raft leader. Servers name the leader only by its node id, so credentials are never sent to an
+ * unlisted address.
  */
 export class Servers {
   #all;
   #idOf;
   #current = 0;
-  /** @type {string | null} */
+  /**
+   * The node id of the leader that the latest write response named; null if it named none.
+   *
+   * @type {string | null}
+   */
   #leader = null;
   #namedInARow = 0;
   #nextSearch = 0;
 
   /**
    * @param {readonly string[]} addresses
-   * @param {(server: string) => Promise<string | null>} idOf asks a server for its id; null if it does not say
+   * @param {(server: string) => Promise<string | null>} idOf fetches a server's node id; null if that is unavailable
    */
   constructor(addresses, idOf) {
     this.#all = addresses.map((address) => {
@@ -36,7 +44,7 @@ export class Servers {
   }
 
   /**
-   * Moves on to the next server, unless another call has done so.
+   * Fails over from `server` to the next address, unless another call has already done so.
    *
    * @param {string} server
    */
@@ -47,10 +55,11 @@ export class Servers {
   }
 
   /**
-   * Counts the leader that the answer to a write names. If it is time, it searches for that one in the background.
+   * Records the leader that a write response names. After enough consecutive writes with the same leader, looks for the
+   * leader's address in the background, and switches to it.
    *
-   * @param {string} server the one that has answered
-   * @param {string | null} leader null if it names none
+   * @param {string} server the address that responded
+   * @param {string | null} leader the leader's node id; null if the response names none
    */
   written(server, leader) {
     if (server !== this.current) {

@@ -1,4 +1,5 @@
-// Remembers the newest checked tail of each proved table, so that the server sends only the later entries.
+// A tail is the entries written to a proved table since its last root. The client caches each table's latest checked
+// tail, so that the server needs to send only newer entries.
 
 import { proving } from "./ledger.js";
 import { checkTailed } from "./verifier/tail.js";
@@ -11,17 +12,21 @@ import { checkTailed } from "./verifier/tail.js";
 
 const TAILS_MAX = 64;
 
-/** One get of the present, which takes a tail instead of waiting for a root. */
+/** One proved get of a key's current value, which accepts a tail instead of waiting for the table's next root. */
 export class TailedGet {
   #tails;
   #ledger;
   #name;
   #known;
-  /** @type {ProvedTail | undefined} */
+  /**
+   * The tail that `check` has verified, for `remember` to cache.
+   *
+   * @type {ProvedTail | undefined}
+   */
   #checked;
 
   /**
-   * @param {Map<string, ProvedTail>} tails those of the client
+   * @param {Map<string, ProvedTail>} tails the client's cache, by ledger id and table
    * @param {TrustedLedger} ledger
    * @param {string} table
    */
@@ -30,13 +35,13 @@ export class TailedGet {
     this.#ledger = ledger;
     this.#name = ledger.id + table;
     this.#known = tails.get(this.#name);
-    /** The value of the parameter `_tail`. */
+    /** The value of the query parameter `_tail`: the block range of the cached tail, or "0.0" if there is none. */
     this.parameter = `${this.#known?.start ?? 0}.${this.#known?.count.size ?? 0}`;
   }
 
   /**
-   * Checks an answer with a tail. Its evidence is in a form that every checker reads: the receipt of the key's entry if the
-   * tail has one, and otherwise the page.
+   * Checks a response that has a tail. The result's proof is in a format that every verifier reads: the receipt of the
+   * key's entry if that is in the tail, and otherwise the page without the tail.
    *
    * @param {{page: Page, tail: Tail, json: string}} answer
    * @param {Question} question
@@ -47,13 +52,13 @@ export class TailedGet {
     const checking = checkTailed(page, tail, question, known, ledger.signers, ledger.threshold);
     const { proved, index, checked } = await proving(checking, json).catch(async (error) => {
       if (this.#tails.delete(this.#name)) {
-        await ledger.newest(signal); // If the history was changed, that is the better message.
+        await ledger.newest(signal); // Throws the more precise LedgerConflictError if the history was forked.
       }
       throw error;
     });
     this.#checked = checked;
     if (known?.count.size !== to) {
-      // One of these trees is mostly the remembered one, which saves a request.
+      // Cache these consistency proofs. One of them usually starts at the remembered checkpoint, which saves a request.
       ledger.offer([
         { from: page.receipt.checkpoint.size, to, path: tail.rootPath },
         ...(known && tail.knownPath ? [{ from: known.count.size, to, path: tail.knownPath }] : []),
@@ -64,7 +69,10 @@ export class TailedGet {
     return { ...proved, json: JSON.stringify(alone), receipt };
   }
 
-  /** Call it once the count continues the remembered checkpoint. */
+  /**
+   * Caches the checked tail, unless a newer one is cached. Call this only after the tail's checkpoint has been found
+   * consistent with the remembered one.
+   */
   remember() {
     if (this.#checked && this.#checked.count.size >= (this.#tails.get(this.#name)?.count.size ?? 0)) {
       if (this.#tails.size > TAILS_MAX) {

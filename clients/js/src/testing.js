@@ -7,9 +7,10 @@ import { BlockDb } from "./client.js";
 const START_MS = 120_000;
 
 /**
- * Starts an empty server for a test: `blockdb-server` from BLOCKDB_HOME, or else from the PATH. It ends with the test.
+ * Starts a server with an empty database for one test, and stops it when the test ends. `blockdb-server` is taken from
+ * BLOCKDB_HOME, or else from the PATH.
  *
- * @param {{ after(hook: () => Promise<void>): void }} test the context that Node's test runner gives to a test
+ * @param {{ after(hook: () => Promise<void>): void }} test the test context from Node's test runner
  * @returns {Promise<{ db: BlockDb; url: string }>}
  */
 export async function startServer(test) {
@@ -29,21 +30,21 @@ export async function startServer(test) {
     await ended;
     await rm(cwd, { recursive: true, force: true });
   };
-  const late = setTimeout(kill, START_MS);
-  let said = "";
+  const startTimer = setTimeout(kill, START_MS);
+  let output = "";
   /** @type {string} */
   const url = await new Promise((found, failed) => {
     /** @param {unknown} text */
-    const hear = (text) => {
-      said = (said + text).slice(-10_000);
-      const address = /listening on (127\.0\.0\.1:[0-9]+)\n/.exec(said)?.[1];
+    const onOutput = (text) => {
+      output = (output + text).slice(-10_000);
+      const address = /listening on (127\.0\.0\.1:[0-9]+)\n/.exec(output)?.[1];
       if (address) {
         found(`http://${address}`);
       }
     };
-    server.on("error", hear).stdout.on("data", hear);
-    server.stderr.on("data", hear);
-    ended.then(() => failed(new Error(`blockdb-server, from BLOCKDB_HOME or else the PATH, did not start: ${said}`)));
-  }).finally(() => clearTimeout(late));
+    server.on("error", onOutput).stdout.on("data", onOutput);
+    server.stderr.on("data", onOutput);
+    ended.then(() => failed(new Error(`blockdb-server, from BLOCKDB_HOME or else the PATH, did not start: ${output}`)));
+  }).finally(() => clearTimeout(startTimer));
   return { db: new BlockDb(url), url };
 }

@@ -1,4 +1,4 @@
-// What happens to one record in a period. A verified diff and the page of an evidence file derive their rows with it.
+// Derives the changes of one record in a period. Verified diffs and evidence files both use this for their rows.
 
 import { fieldChanges } from "./differences.js";
 
@@ -17,27 +17,50 @@ import { fieldChanges } from "./differences.js";
 const EVENTS_MAX = 100;
 
 /**
- * It takes the revisions in their order.
+ * Replays the revisions of one record, and derives its events and its net change over a period. The caller must pass
+ * the revisions in ledger order. Times are microseconds since the Unix epoch.
  *
  * @template {Revision} E
  */
 export class Timeline {
   /** @type {Event<E>[]} */
   events = [];
-  /** @type {E[]} All that it had. */
+  /**
+   * Every revision that gave the record a value during the period, including the initial one.
+   *
+   * @type {E[]}
+   */
   values = [];
-  /** @type {number | undefined} */
+  /**
+   * The sequence of the latest revision before the period, even if that is a delete or had expired.
+   *
+   * @type {number | undefined}
+   */
   #baseSequence;
-  /** @type {E | undefined} */
+  /**
+   * The record's revision at the start of the period; undefined if the record was absent.
+   *
+   * @type {E | undefined}
+   */
   #before;
-  /** @type {E | undefined} */
+  /**
+   * The record's revision after the events so far; undefined while the record is absent.
+   *
+   * @type {E | undefined}
+   */
   #current;
-  /** @type {Map<Event<E>, E>} The value that each event has replaced or ended. */
+  /**
+   * For each update, delete or expiry, the revision whose value it replaced or removed.
+   *
+   * @type {Map<Event<E>, E>}
+   */
   #replaced = new Map();
 
   /**
+   * Sets the record's state at the start of the period.
+   *
    * @param {E} entry a revision from before the period
-   * @param {boolean} isPresent
+   * @param {boolean} isPresent whether that revision is a put that had not expired by then
    */
   begin(entry, isPresent) {
     this.values = isPresent ? [entry] : [];
@@ -46,7 +69,11 @@ export class Timeline {
     this.#current = this.#before;
   }
 
-  /** @param {E} entry */
+  /**
+   * Applies a put or delete within the period.
+   *
+   * @param {E} entry
+   */
   write(entry) {
     if (!entry.deleted) {
       this.expire(entry.timestamp ?? 0);
@@ -56,7 +83,11 @@ export class Timeline {
     this.#current = entry.deleted ? undefined : entry;
   }
 
-  /** @param {number} time */
+  /**
+   * Adds an "expired" event if the current value has expired by `time`.
+   *
+   * @param {number} time
+   */
   expire(time) {
     if (this.#current?.expiresAt && this.#current.expiresAt <= time) {
       this.note("expired", this.#current, { timestamp: this.#current.expiresAt });
@@ -65,6 +96,8 @@ export class Timeline {
   }
 
   /**
+   * Appends an event that concerns the revision `entry`.
+   *
    * @param {ChangeKind} kind
    * @param {E} entry
    * @param {{timestamp?: number, author?: string}} origin
@@ -83,6 +116,8 @@ export class Timeline {
   }
 
   /**
+   * Returns whether an event changed or removed a field of an existing value.
+   *
    * @param {Event<E>} event
    * @param {ChangedField} field
    */
@@ -92,6 +127,8 @@ export class Timeline {
   }
 
   /**
+   * Returns the record's net change over the period, with at most its latest `EVENTS_MAX` events.
+   *
    * @param {Uint8Array} key
    */
   change(key) {

@@ -21,7 +21,8 @@ import { encode, randomHex, sentOf } from "./writes.js";
  */
 
 /**
- * Whether other transactions, or an abort by the server, have caused a failure.
+ * Returns whether an error is a conflict with another transaction or an abort by the server, so that a new transaction
+ * may succeed.
  *
  * @param {unknown} error
  * @returns {boolean}
@@ -31,20 +32,25 @@ function isConflict(error) {
   return error instanceof RefusedError && (error.code === "Locked" || reasons.includes(error.reason ?? ""));
 }
 
-/** @implements {Transaction} */
+/**
+ * One attempt of `transact`: a server-side transaction whose requests are sent one at a time.
+ *
+ * @implements {Transaction}
+ */
 class OpenTransaction {
   id;
   #http;
   #reads;
   #signal;
   /**
-   * The values that it has written, in base64, by key and table. No receipt proves them yet.
+   * The values that this transaction has written, in base64, by key and table; undefined stands for a delete.
+   * Uncommitted writes have no receipts, so a verified read checks them against this map.
    *
    * @type {Map<string, (string | undefined)[]>}
    */
   #values = new Map();
   /**
-   * The last write of each key.
+   * The transaction's last write to each key, by key and table.
    *
    * @type {Map<string, SentWrite>}
    */
@@ -52,7 +58,8 @@ class OpenTransaction {
   /** @type {ProvedWrite[] | undefined} */
   written;
   /**
-   * The last request. Each one waits for the one before it, and none follows a failed one.
+   * The end of the request queue. Each request waits for the previous one, and is not sent if the transaction has
+   * failed.
    *
    * @type {Promise<unknown>}
    */
@@ -60,7 +67,7 @@ class OpenTransaction {
   #ended = false;
   #verified;
   /**
-   * The failure after which a new transaction may succeed.
+   * The error that ended this transaction, if a retry in a new transaction may succeed.
    *
    * @type {unknown}
    */
@@ -147,7 +154,8 @@ class OpenTransaction {
   }
 
   /**
-   * A write is not repeated, because its first attempt could arrive after a later write of the key.
+   * Queues a put or delete. A write that may have reached the server is never retried, because its first attempt could
+   * arrive after a later write to the same key.
    *
    * @param {Operation} operation
    * @param {object} options
@@ -162,7 +170,8 @@ class OpenTransaction {
         throw new TypeError("a transaction is verified as a whole: pass verify: true to transact, and not to a write");
       }
     } catch (error) {
-      // The function may catch this. The other writes must not take effect without this one.
+      // The caller's function may catch the error, so fail the queue too: the other writes must not commit without this
+      // one.
       this.#last = this.#last.then(() => Promise.reject(error));
       this.#last.catch(() => {});
       throw error;
@@ -185,6 +194,9 @@ class OpenTransaction {
   }
 
   /**
+   * Verifies an entry that was read in the transaction: by its receipt or, for an uncommitted write, against the values
+   * that this transaction wrote.
+   *
    * @param {Prover} prover
    * @param {Entry} claimed
    */
@@ -209,11 +221,13 @@ class OpenTransaction {
   }
 
   /**
+   * Queues a request within the transaction, and returns the response as parsed by `read`.
+   *
    * @template T
    * @param {string} action
    * @param {object} body
    * @param {(fields: Fields) => T} read
-   * @param {"once"} [write]
+   * @param {"once"} [write] "once" for a put or delete; undefined for a read
    * @returns {Promise<T>}
    */
   #step(action, body, read, write) {
@@ -223,7 +237,7 @@ class OpenTransaction {
     const call = { ...this.#call(action, { ...body, encoding: "base64" }), write };
     const before = this.#last;
     const result = before.then(() => this.#http.json(call, read).catch((error) => this.#fail(error)));
-    // The transaction can go on after a read that was only refused. After any other failure it must not commit.
+    // A rejected read that is not a conflict leaves the transaction usable. Any other failure must prevent the commit.
     this.#last = result.catch((error) =>
       !write && error instanceof RefusedError && !isConflict(error) ? before : Promise.reject(error),
     );
@@ -232,6 +246,8 @@ class OpenTransaction {
   }
 
   /**
+   * Throws the error of a failed request, and stores it in `retryable` if it is a conflict or a lost connection.
+   *
    * @param {unknown} error
    * @returns {never}
    */
@@ -256,7 +272,8 @@ class OpenTransaction {
   }
 
   /**
-   * Returns where the commit is, if something was written. A repeated commit gets the first answer.
+   * Commits the transaction. Returns the commit's ledger and block, or undefined if nothing was written. The request is
+   * safe to retry, because the server repeats its first response.
    *
    * @returns {Promise<Written | undefined>}
    */
@@ -278,7 +295,8 @@ class OpenTransaction {
   }
 
   /**
-   * Asks how the transaction has ended. An open one stays in doubt, because the commit may still be on its way.
+   * Queries the transaction's outcome after the response to its commit was lost. A transaction that is still open stays
+   * in doubt, because the commit request may still be in flight.
    *
    * @param {OutcomeUnknownError} lost
    * @returns {Promise<Written | undefined>}
@@ -299,7 +317,7 @@ class OpenTransaction {
       return written;
     }
     if (state !== "aborted") {
-      // To run the function again could write twice.
+      // Not retryable: running the caller's function again could write twice.
       throw new OutcomeUnknownError(
         new UnreachableError(`no server says how transaction ${this.id} has ended`, lost.cause),
         false,
@@ -310,7 +328,10 @@ class OpenTransaction {
     throw this.retryable;
   }
 
-  /** Frees the locks, also after the signal has aborted. One attempt is enough: the server's timeout frees them otherwise. */
+  /**
+   * Rolls back to release the locks, even if the abort signal has fired. One attempt suffices, because the server's
+   * timeout releases the locks otherwise.
+   */
   async rollback() {
     this.#ended = true;
     await this.#last.catch(() => {});
@@ -319,7 +340,8 @@ class OpenTransaction {
 }
 
 /**
- * Runs a function in a transaction and commits it. After a retryable failure it does so again, until the time is over.
+ * Runs `work` in a transaction and commits. After a conflict or a lost connection, retries in a new transaction with
+ * exponential backoff, until `retryFor` has elapsed.
  *
  * @template T
  * @param {{ http: Http; reads: Reads; writes: Writes }} parts
@@ -333,7 +355,7 @@ export async function transact({ http, reads, writes }, work, options) {
   const backoff = new Backoff(http.retryFor);
   for (;;) {
     const began = performance.now();
-    // The nonce tells the evidence of this transaction from that of an equal, older one.
+    // The nonce in the transaction id stops the server from replaying the proof of an identical, older transaction.
     const nonce = prover && !readOnly ? randomHex(8) : undefined;
     const query = nonce ? await prover?.trust.trustedKeys(signal) : undefined;
     const call = {

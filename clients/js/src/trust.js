@@ -10,14 +10,18 @@ import { isKeyList, keysIn } from "./verifier/saved.js";
  * @import { Http } from "./http.js"
  * @import { CheckpointStore, TrustOptions } from "./types.js"
  * @import { Key } from "./verifier/checkpoint.js"
- * @typedef {{ids: string[], signers: Key[][]}} GivenKeys the user's signers, and the ledgers of their keys
+ * @typedef {{ids: string[], signers: Key[][]}} GivenKeys the signers from the option `keys`, and the ids of the ledgers
+ *     that those keys belong to
  */
 
-/** More ids would make the request line too long for some proxies. The write then goes without them. */
+/**
+ * The maximum number of key ids in a write request. More would make the request line too long for some proxies, so none
+ * are sent in that case.
+ */
 const KEY_IDS_MAX = 400;
 
 /**
- * The texts of each signer's keys.
+ * Splits the option `keys` into a list of public key strings for each signer.
  *
  * @param {string | readonly string[]} keys
  */
@@ -32,7 +36,11 @@ function signersOf(keys) {
   }
 }
 
-/** @returns {CheckpointStore} */
+/**
+ * Creates the default checkpoint store, which is not persistent.
+ *
+ * @returns {CheckpointStore}
+ */
 function inMemory() {
   /** @type {Map<string, string>} */
   const notes = new Map();
@@ -42,7 +50,7 @@ function inMemory() {
   };
 }
 
-/** What the client trusts: its keys, and the ledgers that the layout of the shards names. */
+/** The client's trust state: its public keys, and a `TrustedLedger` for each shard in the database's proved layout. */
 export class Trust {
   http;
   #keys;
@@ -50,11 +58,23 @@ export class Trust {
   #store;
   /** @type {Promise<GivenKeys> | undefined} */
   #given;
-  /** @type {TrustedLedger[] | undefined} */
+  /**
+   * The ledgers in shard order; undefined until the layout has been fetched.
+   *
+   * @type {TrustedLedger[] | undefined}
+   */
   #learned;
-  /** @type {string[]} */
+  /**
+   * The ledger ids in the server's unverified shard layout, cached for `checkRelated`.
+   *
+   * @type {string[]}
+   */
   #related = [];
-  /** @type {Map<string, number>} For each ledger, the number of blocks after the client's newest write. */
+  /**
+   * For each ledger id, the block count after this client's latest write.
+   *
+   * @type {Map<string, number>}
+   */
   #written = new Map();
 
   /**
@@ -65,7 +85,7 @@ export class Trust {
     this.http = http;
     this.#keys = signersOf(keys);
     this.#threshold = threshold;
-    /** How many members shall sign the evidence in the answer to a write. */
+    /** The number of member signatures to request for the proof in a write response. */
     this.signatures = threshold;
     this.#store = checkpoints;
     if (this.#keys.length === 0) {
@@ -79,7 +99,7 @@ export class Trust {
   }
 
   /**
-   * The keys that the user has given, and their ledgers.
+   * Returns the parsed public keys from the option `keys`, and the ids of their ledgers.
    *
    * @returns {Promise<GivenKeys>}
    */
@@ -104,7 +124,7 @@ export class Trust {
   }
 
   /**
-   * Makes later reads of the present at least as new as a write.
+   * Records a write's block, so that later verified reads of the current state must include it (read-your-writes).
    *
    * @param {{ledgerId: string, height: number}} place
    */
@@ -113,7 +133,8 @@ export class Trust {
   }
 
   /**
-   * Fails if an answer without a proof comes from another database. This finds mistakes, not lies.
+   * Throws an `UnprovedError` if an unverified response names a ledger of another database than the client's keys. This
+   * catches misconfiguration, not a dishonest server.
    *
    * @param {string | undefined} ledger
    * @param {AbortSignal} [signal]
@@ -129,7 +150,8 @@ export class Trust {
   }
 
   /**
-   * The layout as the server shows it, not yet proved; undefined if it says that there are no shards.
+   * Fetches the shard layout with its receipt, which is not checked here. Returns undefined if the server reports no
+   * shards.
    *
    * @param {boolean} cosigned
    * @param {AbortSignal} [signal]
@@ -148,8 +170,8 @@ export class Trust {
   }
 
   /**
-   * The ledgers in the order of the shards. The layout must be in the remembered history of shard 0. Otherwise new ledgers
-   * could replace the other shards.
+   * Returns the database's ledgers in shard order. The first call fetches the shard layout, and checks that it is in
+   * the remembered history of shard 0. Without that check, a server could substitute new ledgers for the other shards.
    *
    * @param {AbortSignal} [signal]
    * @returns {Promise<TrustedLedger[]>}
@@ -164,8 +186,9 @@ export class Trust {
         return [new TrustedLedger(shared, given.ids[0], 0)];
       }
       await acceptReceipt(new TrustedLedger(shared, layout.ids[0], 0), layout.served, undefined, signal);
-      // For a shard without a given key, its first key counts. One key cannot reach a higher threshold.
-      // If a key list has ended a key, that first key may be retired too.
+      // For a shard without a configured key, trust the shard's first key from the layout. There are two exceptions:
+      // one key cannot reach a threshold above 1, and if the key list has retired keys, the first key may be retired
+      // too.
       const follows = this.#threshold === 1 && !given.signers.flat().some((key) => key.end);
       const more = layout.firstKeys.filter((key) => follows && !given.ids.includes(ledgerOf(key.name)));
       const signers = [...given.signers, ...more.map((key) => [key])];
@@ -175,7 +198,8 @@ export class Trust {
   }
 
   /**
-   * The parameters with which the server refuses a write that these keys could not verify.
+   * Returns query parameters with the ids of the client's current keys and its threshold. The server uses them to
+   * reject a write in advance if the client could not verify its proof.
    *
    * @param {AbortSignal} [signal]
    */
@@ -186,9 +210,9 @@ export class Trust {
   }
 
   /**
-   * The ledger with an id.
+   * Returns the ledger with the given id. Throws an `UnprovedError` if the database has no such ledger.
    *
-   * @param {string} [id] default: that of shard 0
+   * @param {string} [id] defaults to the ledger of shard 0
    * @param {AbortSignal} [signal]
    */
   async ledger(id, signal) {
@@ -201,7 +225,7 @@ export class Trust {
   }
 
   /**
-   * The ledger that holds a key of a client's table.
+   * Returns the ledger of the shard that holds a key. The table must not be a system table.
    *
    * @param {string} table
    * @param {Uint8Array} key

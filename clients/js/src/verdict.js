@@ -16,30 +16,39 @@ const SENTENCES = {
   "other-writes": "That the batch has no other writes is the server's word.",
 };
 
-/** @typedef {keyof typeof SENTENCES} Unproved */
+/** @typedef {keyof typeof SENTENCES} Unproved names an aspect of a result that the call could not prove */
 
 /**
- * What the answer of one verified call rests on. Give a new one to the call as `verdict`, and the call fills it in. That of a
- * list covers the rows that the list has given so far. If the call throws, it says nothing.
+ * Reports what one verified call has proved, and what rests on the server's assertion alone. Pass a new instance as the
+ * option `verdict`, and the call fills it in. For a list, the verdict covers the rows yielded so far. If the call
+ * throws, the verdict is meaningless.
  */
 export class Verdict {
   /**
-   * Those of your keys that have signed the evidence.
+   * The client's public keys that signed the call's proofs.
    *
-   * @readonly @type {Set<string>}
+   * @readonly
+   * @type {Set<string>}
    */
   keys = new Set();
   /**
-   * For each ledger id, the last block of the state that was read. A receipt of the present names none.
+   * For each ledger id, the height of the last block in the state that was read. A read of the current state that is
+   * verified only by receipts adds none.
    *
-   * @readonly @type {Map<string, number>}
+   * @readonly
+   * @type {Map<string, number>}
    */
   heights = new Map();
-  /** @readonly @type {Set<Unproved>} */
+  /**
+   * The aspects of the result that are not proved.
+   *
+   * @readonly
+   * @type {Set<Unproved>}
+   */
   unproved = new Set();
 
   /**
-   * A sentence for each thing that is not proved.
+   * Returns an explanatory sentence for each item of `unproved`.
    *
    * @returns {string[]}
    */
@@ -49,7 +58,8 @@ export class Verdict {
 }
 
 /**
- * Whether a call asks for verification; undefined if it does not say. It refuses a demand that would have no effect.
+ * Returns whether a call's options request verification, or undefined if they do not specify it. A `verdict` implies
+ * verification, so combining it with `verify: false` throws a `TypeError`.
  *
  * @param {{verify?: boolean, verdict?: Verdict}} options
  * @returns {boolean | undefined}

@@ -1,4 +1,5 @@
-// Derives the changes between two moments from receipts. The server's list, or a proof of state, says which ones to fetch.
+// Derives the changes between two points in time from receipts. The server's unverified diff, or a state proof,
+// determines which receipts to fetch.
 
 import { ChangedField } from "./changed-field.js";
 import { toBase64 } from "./codec.js";
@@ -20,11 +21,14 @@ import { KINDS } from "./verifier/question.js";
  * @import { ProvedReads } from "./proved.js"
  * @import { Reads } from "./reads.js"
  * @import { ChangeEvent, DiffOptions, RecordChange } from "./types.js"
- * @typedef {Pick<Moment, "at" | "heights" | "includes"> & {timestamp?: number}} State
- * @typedef {{state: State, time: number, isTimeClaimed: boolean}} Bound an end of the period; its time decides what has expired
+ * @typedef {Pick<Moment, "at" | "heights" | "includes"> & {timestamp?: number}} State the snapshot at one end of the
+ *     period
+ * @typedef {{state: State, time: number, isTimeClaimed: boolean}} Bound one end of the period. `time` is for expiry
+ *     checks, in microseconds since the Unix epoch. `isTimeClaimed` says that the server supplied that time without
+ *     proof
  */
 
-/** How a server's warning of entries of several users or references begins. */
+/** The prefix of the server's warning that an author filter omits entries with several users or references. */
 const LEFT_OUT = "The filter leaves out entries ";
 
 const leftOutError = () =>
@@ -34,9 +38,10 @@ const leftOutError = () =>
   );
 
 /**
- * Whether an author that a search does not find has several users or references, which may include the wanted ones.
+ * Returns whether an author that fails the filter `wanted` may still include the wanted user or reference, because the
+ * author stands for several users or lists several references.
  *
- * @param {string} author as the ledger has it
+ * @param {string} author as recorded in the ledger
  * @param {string} wanted
  */
 function isLeftOut(author, wanted) {
@@ -49,7 +54,7 @@ function isLeftOut(author, wanted) {
     return several && !/^[0-9a-f]{16}$/.test(wanted);
   }
   if (several && asked.reference?.includes("#")) {
-    return true; // It may be one login name, such as /eve#EXT#@corp.example.
+    return true; // The filter may be a single login name that contains "#", such as /eve#EXT#@corp.example.
   }
   return (
     (several || asked.onBehalfOf === onBehalfOf) &&
@@ -61,10 +66,12 @@ function isLeftOut(author, wanted) {
 }
 
 /**
+ * Yields the verified changes of a period. With `proved`, state proofs also show that no written record is missing.
+ *
  * @param {Reads} reads
  * @param {ProvedReads | undefined} proved
  * @param {DiffOptions} options
- * @param {Paging} paging gets the server's warnings and breaks
+ * @param {Paging} paging receives the server's warnings and recording gaps
  * @returns {AsyncGenerator<RecordChange, void>}
  */
 export async function* verifiedDiff(reads, proved, options, paging) {
@@ -79,6 +86,8 @@ export async function* verifiedDiff(reads, proved, options, paging) {
 }
 
 /**
+ * Resolves and proves the two ends of a diff's period.
+ *
  * @param {Prover} prover
  * @param {ProvedReads | undefined} proved
  * @param {DiffOptions & {table: string}} options
@@ -91,7 +100,12 @@ async function provePeriod(prover, proved, { table, from, to, signal }) {
   const prove = (/** @type {number} */ i) =>
     proveMoment(prover, table, { ...asked[i], needsHeights: true, proved: !!proved }, ledgers);
   const start = Number(asked[0].micros);
-  /** @type {State} The server says that the database is younger than the time. Each entry shows whether it is. */
+  /**
+   * The state before the database existed, for a period without `from`, or with a `from` that the server says precedes
+   * the first block. Each entry's proved timestamp is still compared with that time.
+   *
+   * @type {State}
+   */
   const unborn = { at: undefined, heights: new Map(), includes: async ({ timestamp = 0 }) => timestamp <= start };
   const first =
     from === undefined
@@ -120,7 +134,7 @@ async function provePeriod(prover, proved, { table, from, to, signal }) {
   );
 }
 
-/** The changes of one call. */
+/** Derives the verified changes for one call of `diff`. */
 class VerifiedDiff {
   #prover;
   #from;
@@ -150,7 +164,11 @@ class VerifiedDiff {
     this.#counters = this.#matcher ? countersOf(this.#matcher) : [];
   }
 
-  /** @param {DiffOptions} [filters] */
+  /**
+   * Yields the server's unverified diff without values. Its rows are only hints as to which receipts to fetch.
+   *
+   * @param {DiffOptions} [filters] overrides the call's options
+   */
   async *#hints(filters) {
     const [from, to] = [this.#from, this.#to].map(({ state, time }) => state.at && `${state.at}@${Math.max(0, time)}`);
     const asked = { ...this.#options, onGaps: undefined, verdict: undefined, ...filters, from, to, keysOnly: true };
@@ -164,7 +182,8 @@ class VerifiedDiff {
     };
     for await (const hint of plainDiff(this.#prover.trust.http, asked, paging)) {
       takeWarnings();
-      // No receipt has a name, so the list would be empty.
+      // Reject an author filter that matches only a principal's name. Receipts have ids, not names, so the result would
+      // be empty.
       const wanted = asked.author ?? "";
       const named = hint.events.find(
         ({ author, authorName }) => authorName && `${wanted}/`.startsWith(`${authorName}/`) && !isWanted(author),
@@ -180,7 +199,7 @@ class VerifiedDiff {
   }
 
   /**
-   * The records that the server lists.
+   * Yields the changes that the server lists, each verified by receipts. Nothing proves that the list is complete.
    *
    * @param {Reads} reads
    */
@@ -208,7 +227,8 @@ class VerifiedDiff {
   }
 
   /**
-   * All records. The proved list of the second moment has the newest revision of each key, also of a deleted one.
+   * Yields all changes, without relying on the server's list except for erasures. A state proof at the end of the
+   * period gives the latest revision of every key, including deleted keys.
    *
    * @param {ProvedReads} proved
    */
@@ -218,7 +238,7 @@ class VerifiedDiff {
     this.#isProved = true;
     this.#prover.verdict.unproved.add("erasures");
     if (this.#options.author) {
-      await this.#hints().next(); // Only to refuse a name.
+      await this.#hints().next(); // Called only to reject a filter by a principal's name.
     }
     const erased = new Set();
     const unfiltered = { author: undefined, where: undefined, changedField: undefined };
@@ -246,7 +266,12 @@ class VerifiedDiff {
     }
   }
 
-  /** @param {{expiresAt?: number}} revision */
+  /**
+   * Returns a revision's expiry time, or Infinity if it has none. If the revision can expire and a bound's time is
+   * unproved, notes that in the verdict, or throws in a proved diff.
+   *
+   * @param {{expiresAt?: number}} revision
+   */
   #expiryOf({ expiresAt }) {
     if (expiresAt && (this.#from.isTimeClaimed || this.#to.isTimeClaimed)) {
       leaveTimeOpen(this.#prover, this.#isProved, "expiry");
@@ -255,11 +280,11 @@ class VerifiedDiff {
   }
 
   /**
-   * The proved revisions up to the second moment, the oldest first.
+   * Fetches and verifies a key's revisions up to the end of the period, and returns them oldest first.
    *
    * @param {Uint8Array} key
    * @param {number[]} sequences
-   * @param {boolean} withOlder whether those count that the first moment had already replaced
+   * @param {boolean} withOlder whether to include revisions that were already superseded at the start of the period
    */
   async #revisions(key, sequences, withOlder) {
     const revisions = [];
@@ -279,11 +304,12 @@ class VerifiedDiff {
   }
 
   /**
-   * What the receipts of some revisions show; undefined if that is no change that was asked for.
+   * Derives a record's change from the receipts of the given revisions. Returns undefined if the record has no change
+   * that matches the filters.
    *
    * @param {Uint8Array} key
    * @param {number[]} sequences
-   * @param {boolean} withOlder
+   * @param {boolean} withOlder whether to include revisions that were already superseded at the start of the period
    */
   async #derive(key, sequences, withOlder) {
     const [from, to] = [this.#from, this.#to];
@@ -306,7 +332,11 @@ class VerifiedDiff {
     /** @type {(event: ChangeEvent & {entry: Entry}) => boolean} */
     const isKept = (event) =>
       (!kinds?.length || kinds.includes(event.kind)) && (!this.#field || record.changesField(event, this.#field));
-    /** @type {(entry: Entry) => boolean | undefined} A withheld value must not hide a record. */
+    /**
+     * Tests a revision against `where`. A withheld value counts as a match, so that withholding cannot hide a record.
+     *
+     * @type {(entry: Entry) => boolean | undefined}
+     */
     const matches = ({ value, state }) => (value ? this.#matcher?.matches(new Row(value)) : state === "withheld");
     const isWanted = author === undefined ? () => true : await authorFilter(author);
     const others = record.events.filter((event) => !isWanted(event.author));
@@ -331,7 +361,8 @@ class VerifiedDiff {
 }
 
 /**
- * Whether a wanted text may have the name of an author's principal. Only an unsigned answer could rule that out.
+ * Returns whether the author filter `wanted` could be the name of an author's principal, rather than an id or an end
+ * user. Names are not signed, so no proof can rule that out.
  *
  * @param {string} author
  * @param {string} wanted

@@ -1,4 +1,5 @@
-// Tells the program why the answer to a historical read may lack something.
+// Warns the application that the result of a historical read may be incomplete, because of expired records or recording
+// gaps.
 
 import { absentIf, BlockDbError, isMissingRoute } from "./errors.js";
 import { parseAt, textOf } from "./moment.js";
@@ -17,7 +18,10 @@ const REMEMBERED_MAX = 1000;
 const EXPIRED = "Some records have expired since then, and are left out: sinceExpired includes them.";
 const MAYBE_EXPIRED = "If records have expired since then, they are left out: with a time, sinceExpired includes them.";
 
-/** The default listener. It skips repetitions, because one old break would otherwise be logged with every history. */
+/**
+ * Creates the default `onWarning` listener, which logs each distinct warning once. Otherwise one old recording gap
+ * would be logged by every read of a history.
+ */
 function toLog() {
   const logged = new Set();
   return (/** @type {string} */ warning) => {
@@ -32,7 +36,8 @@ function toLog() {
 }
 
 /**
- * Gives a function that takes the sentences about a table, or with null about all tables.
+ * Returns a factory of per-table warning callbacks. Each callback prefixes a warning with its table's name, and passes
+ * it to `listener`. The table null means all tables, and adds no prefix.
  *
  * @param {(warning: string) => unknown} [listener]
  * @returns {(table?: string | null) => (sentence: string) => void}
@@ -52,7 +57,8 @@ export function reporters(listener = toLog()) {
 }
 
 /**
- * A handler for `catch` that turns the refusal of an absent key into `undefined`, and keeps its notes.
+ * Returns a `catch` handler that turns a `NotFound` error for a key into `undefined`, and records the error's warnings
+ * and recording gaps in `paging`.
  *
  * @param {Paging} [paging]
  * @returns {(error: RefusedError) => undefined}
@@ -63,8 +69,9 @@ export const notedAbsence = (paging) => (error) => {
 };
 
 /**
- * A verified or proved read gives the server heights in place of a time. So the server names no breaks, and cannot know whether
- * a record had already expired at that time.
+ * Prepares the warnings of a verified or proved read. Such a read sends heights instead of a time, so the server lists
+ * no recording gaps, and cannot tell whether a record had already expired at that time. This function therefore fetches
+ * the gaps separately, and weakens the expiry warning.
  *
  * @param {Paging} paging
  * @param {Http} http
@@ -79,7 +86,8 @@ export async function beginCheckedState(paging, http, options, key) {
 }
 
 /**
- * A proof has no breaks, so they need a request. Its failure becomes a warning, and does not cost the answer.
+ * Fetches the descriptions of the recording gaps for a table or key, which proofs do not include. If the request fails,
+ * returns a warning instead, so that the read still succeeds.
  *
  * @param {Http} http
  * @param {GetOptions} options
@@ -98,11 +106,12 @@ export async function fetchBreaks(http, { table = "default", at, signal }, key) 
 }
 
 /**
- * Whether a read shows a revision. If not, this notes that it has expired since. A height has no proved time, so it may also
- * have expired before it.
+ * Returns whether a read includes a revision: a put that has not expired at `time`. If a historical read omits a
+ * revision that expired after `at`, adds a warning. A height has no proved time, so the warning then says only that
+ * this may have happened.
  *
  * @param {Parameters<typeof isPresent>[0]} revision
- * @param {number} time judges expiry
+ * @param {number} time for the expiry check, in microseconds since the Unix epoch
  * @param {GetOptions} options
  * @param {Paging} paging
  */

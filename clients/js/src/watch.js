@@ -13,18 +13,19 @@ import { equal } from "./verifier/bytes.js";
  */
 
 /**
- * A server-sent event. A heartbeat is one without any field.
+ * A server-sent event (SSE). A heartbeat has no fields.
  *
  * @typedef {{event?: string, id?: string, data?: string}} ServerEvent
  */
 
 /**
- * Connects, and yields the events until the connection fails. It reads only while the caller asks for more.
+ * Opens a stream of server-sent events, and yields them until the connection fails. It reads only as the caller
+ * consumes events, which provides backpressure.
  *
  * @param {Http} http
  * @param {Exchange} exchange
  * @param {string | undefined} authorization
- * @param {number} maxSilence
+ * @param {number} maxSilence the read timeout in milliseconds
  */
 async function* events(http, exchange, authorization, maxSilence) {
   const response = await exchange.within(http.timeout, () => exchange.request(authorization));
@@ -66,7 +67,7 @@ async function* events(http, exchange, authorization, maxSilence) {
 }
 
 /**
- * Reads an event of the type entry, or throws the refusal in one of the type error.
+ * Parses an `entry` event. For an `error` event, throws the `RefusedError` that the event describes.
  *
  * @param {ServerEvent} event
  * @returns {{entry: Entry, batchEnd: boolean | undefined}}
@@ -87,14 +88,19 @@ function entryOf({ event, data = "" }) {
 }
 
 /**
- * Yields `undefined` once it knows its position, and then each entry once. It replaces lost connections.
+ * Yields each entry of a change stream once, and reconnects with `Last-Event-ID` after a failure. The first value is
+ * `undefined`, which signals that the stream has a position to resume from.
  *
  * @param {Http} http
  * @param {Call} call
  * @param {WatchOptions} options
  */
 async function* follow(http, call, { from, after, maxSilence = 45_000 }) {
-  /** @type {Map<string | undefined, number>} */
+  /**
+   * The sequence of the last yielded entry, by ledger id.
+   *
+   * @type {Map<string | undefined, number>}
+   */
   const delivered = new Map();
   let position = after;
   let started = false;
@@ -119,7 +125,7 @@ async function* follow(http, call, { from, after, maxSilence = 45_000 }) {
           started = true;
           yield undefined;
         }
-        // A server that resumes too early repeats some entries.
+        // Skip duplicates, which a server sends if it resumes before the requested position.
         if (entry && entry.sequence > (delivered.get(entry.ledgerId) ?? -1)) {
           delivered.set(entry.ledgerId, entry.sequence);
           call.signal?.throwIfAborted();
@@ -142,6 +148,9 @@ async function* follow(http, call, { from, after, maxSilence = 45_000 }) {
 }
 
 /**
+ * Opens a change stream, and resolves once it is connected. In a verified stream, each entry is checked against its
+ * receipt, the filters and the ledger order.
+ *
  * @param {Http} http
  * @param {Reads} reads
  * @param {WatchOptions} options
@@ -154,7 +163,11 @@ export async function watch(http, reads, options) {
   const prover = reads.prover(options);
   prover?.verdict.unproved.add("complete");
   const call = { path: "watch", query: { table, key, prefix, ledger, values, encoding: "base64" }, signal };
-  /** @type {Map<string | undefined, number>} */
+  /**
+   * The lowest sequence that the next verified entry may have, by ledger id.
+   *
+   * @type {Map<string | undefined, number>}
+   */
   const proved = new Map();
 
   async function* changes() {
@@ -173,7 +186,7 @@ export async function watch(http, reads, options) {
     }
   }
 
-  // Only the first result is no change: it says that the watch is connected.
+  // Consume the first result, which is not a change but the signal that the stream is connected.
   const generator = changes();
   await generator.next();
   return /** @type {AsyncGenerator<Change, void>} */ (generator);

@@ -19,10 +19,10 @@ import { askForEvidence, checkCanProve, proveWritten, UndeclaredTable } from "./
  */
 
 /**
- * An operation as the server takes it, without its type.
+ * Converts a put or delete to its JSON form in a request, without the field `type`.
  *
  * @param {Operation} operation
- * @param {string} [table]
+ * @param {string} [table] the table for an operation that names none
  */
 export function encode(operation, table = "default") {
   if (operation.type !== "put" && operation.type !== "delete") {
@@ -40,7 +40,7 @@ export function encode(operation, table = "default") {
 }
 
 /**
- * What an encoded operation writes.
+ * Decodes the result of `encode` into the write that a proof must match.
  *
  * @param {ReturnType<typeof encode>} encoded
  * @returns {SentWrite}
@@ -85,20 +85,23 @@ function readErasure(done) {
 const readWarnings = (done) => (done.has("warnings") ? done.texts("warnings") : []);
 
 /**
- * Sends writes so that they are safe to repeat. Puts to write-once tables are so by themselves. Any other write gets a request
- * id, which adds an entry to the ledger. With keys, writes go only to the database of these keys.
+ * Sends writes so that they are safe to retry. Unconditional puts to write-once tables are idempotent by themselves.
+ * Any other batch gets a request id (an idempotency key), which costs an extra ledger entry. If the client has public
+ * keys, writes name those keys' ledger, so that another database rejects them.
  */
 export class Writes {
   #http;
   #trust;
   #proved;
   /**
-   * The policy of a table never changes. A table that does not exist yet may still get either one.
+   * Caches each known table's policy, which never changes. A table that does not exist yet may still get either policy.
    *
    * @type {Map<string, Table["policy"]>}
    */
   #policies = new Map([["default", "write-once"]]);
+  /** False once the server has denied permission to list the tables. */
   #mayList = true;
+  /** True once the server is known to support verified writes. */
   #canProve = false;
 
   /**
@@ -131,13 +134,14 @@ export class Writes {
       throw new TypeError("a verified batch needs at least one operation");
     }
     const operations = given.map((operation) => ({ type: operation.type, ...encode(operation, table) }));
-    // A condition that held may fail when the write is repeated, because of the write itself.
+    // Only unconditional puts without a TTL can be idempotent. A condition may fail on a retry because of the first
+    // attempt's own write.
     const plain = operations.every(
       (one) => one.type === "put" && !(one.ttl_seconds || one.if_absent) && one.if_sequence === undefined,
     );
     const began = performance.now();
     const prover = await this.prover(options);
-    // The id also tells the evidence of this write from that of an equal, older one.
+    // A verified write always needs a request id, which distinguishes its proof from that of an identical, older write.
     const tables = operations.map((one) => one.table);
     if (!requestId && (prover || !(plain && (await this.#areWriteOnce(tables, signal))))) {
       requestId = randomHex(16);
@@ -152,7 +156,8 @@ export class Writes {
       if (!(refusal instanceof RefusedError && refusal.code === "DuplicateKey")) {
         throw error;
       }
-      // A caller who may read gets the first commit if the value is the same. So if the key can be read, nothing was written.
+      // Resolve an unknown outcome that ended in DuplicateKey. A caller with read permission would have got the
+      // original commit if an earlier attempt had written this value. So if a get is permitted, nothing was written.
       const { table, key } = operations[refusal.operations[0]] ?? operations[0];
       throw await this.#http
         .json({ ...keyRoute("get", table, base64(key, "key")), signal }, String)
@@ -177,7 +182,8 @@ export class Writes {
   }
 
   /**
-   * What proves a write, once it is known that the server can. Undefined if the write is not to be verified.
+   * Creates the `Prover` for a verified write, after checking once that the server supports such writes. Returns
+   * undefined if the options do not request verification.
    *
    * @param {VerifiedOptions & {verify?: boolean}} options
    */
@@ -198,12 +204,13 @@ export class Writes {
   }
 
   /**
-   * Proves a write that the server has acknowledged. If that fails, it may have been done.
+   * Verifies a write that the server has acknowledged. A failure is thrown as an `OutcomeUnknownError`, because the
+   * write may have taken effect.
    *
    * @param {Prover} prover
    * @param {Sent} sent
-   * @param {Commit} [claimed] the answer to a batch
-   * @param {Served} [attached] the evidence in that answer
+   * @param {Commit} [claimed] the server's unverified response to a batch
+   * @param {Served} [attached] the proof that came with that response
    */
   prove(prover, sent, claimed, attached) {
     return proveWritten(prover, sent, claimed?.ledgerId, attached).catch((error) => {
@@ -221,7 +228,8 @@ export class Writes {
   }
 
   /**
-   * Takes note of a write. It is done, so it does not fail because a further question about its ledger gets no answer.
+   * Records a successful write, so that later verified reads include it. Throws if the write's ledger belongs to
+   * another database, but not if that check merely fails to get a response, because the write has already succeeded.
    *
    * @param {Written} written
    * @param {AbortSignal} [signal]
@@ -237,6 +245,8 @@ export class Writes {
   }
 
   /**
+   * Sends a write, which is by default safe to retry. If the client has public keys, the request names their ledger.
+   *
    * @template T
    * @param {Call} call
    * @param {(fields: Fields) => T} read
@@ -248,6 +258,8 @@ export class Writes {
   }
 
   /**
+   * Returns whether all the tables are known to be write-once. Fetches the table list if a policy is not cached.
+   *
    * @param {string[]} tables
    * @param {AbortSignal} [signal]
    * @returns {Promise<boolean>}
@@ -302,7 +314,8 @@ export class Writes {
   }
 
   /**
-   * A late repetition could undo what somebody else has set, so this is sent once.
+   * Sets a table's constraint. A request that may have reached the server is not retried, because a late retry could
+   * overwrite somebody else's change.
    *
    * @param {string} name
    * @param {string} require
@@ -335,7 +348,7 @@ export class Writes {
    * @param {EraseOptions & {sequence: number}} options
    */
   async erase(key, options) {
-    // Without it, the server would erase the newest value, and a retry perhaps a second one.
+    // Without a sequence, the server would erase the latest value, and a retry might erase a second one.
     if (options.sequence === undefined) {
       throw new TypeError("erase needs the option sequence: take it from the entry, or call eraseRevisions");
     }
@@ -358,9 +371,11 @@ export class Writes {
   }
 
   /**
+   * Builds the request for an erasure.
+   *
    * @param {string} path
-   * @param {Bytes} given
-   * @param {object} which the fields that choose the revisions
+   * @param {Bytes} given the record's key
+   * @param {object} which the body fields that select the revisions
    * @param {EraseOptions} options
    * @returns {Promise<Call>}
    */
@@ -372,6 +387,8 @@ export class Writes {
   }
 
   /**
+   * Parses a table's description, and caches the table's policy.
+   *
    * @param {Fields} fields
    * @returns {Table}
    */

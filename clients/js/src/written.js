@@ -1,4 +1,4 @@
-// Proves that a batch or a transaction is in the ledger as it was sent.
+// Verifies that a batch or transaction is in the ledger exactly as the client sent it.
 
 import { Fields, parseJson, toBytes, toText } from "./codec.js";
 import { isMissingRoute, RefusedError, UnprovedError } from "./errors.js";
@@ -14,17 +14,22 @@ import { checkWritten, parseWritten } from "./verifier/written.js";
  * @import { Trust } from "./trust.js"
  * @import { ProvedWrite } from "./types.js"
  * @import { Part, Sent, SentWrite } from "./verifier/written.js"
- * @typedef {{json: string, evidence: ReturnType<typeof parseWritten>}} Served evidence that is not checked yet
+ * @typedef {{json: string, evidence: ReturnType<typeof parseWritten>}} Served the proof of a write, parsed but not yet
+ *     checked
  */
 
 const PATH = "ledger/written";
 const ALL_SIGNATURES = 64;
 
-/** The server says that a put has changed nothing, and its table has no rules in the ledger that could prove that. */
+/**
+ * The server reports that a put changed nothing, but the table was never created, so no ledger entry proves that it is
+ * write-once.
+ */
 export class UndeclaredTable extends UnprovedError {}
 
 /**
- * Finds out before a write what would stop its proof in any case: an old server, or the keys of another database.
+ * Throws before a write if verifying it would certainly fail: the server is too old, or the client's keys belong to
+ * another database.
  *
  * @param {Trust} trust
  * @param {AbortSignal} [signal]
@@ -40,10 +45,11 @@ export async function checkCanProve(trust, signal) {
 }
 
 /**
- * The parameters that ask for evidence in the answer to a write, and the reader of that evidence. An older server ignores them.
+ * Returns the query parameters that request a proof in a write's response, and a function that parses that proof. Older
+ * servers ignore the parameters.
  *
  * @param {Prover} prover
- * @param {SentWrite} first
+ * @param {SentWrite} first the batch's first write, whose shard is the home of the batch
  */
 export async function askForEvidence({ trust, signal }, { table, key }) {
   const home = await trust.holder(table, key, signal);
@@ -65,12 +71,13 @@ export async function askForEvidence({ trust, signal }, { table, key }) {
 }
 
 /**
- * The place of each write, from the evidence alone.
+ * Verifies an acknowledged batch or transaction. Returns each write's ledger, block and sequence, taken only from
+ * proofs.
  *
  * @param {Prover} prover
  * @param {Sent} sent
- * @param {string} [ledger] where the server says that the request is
- * @param {Served} [attached] what came with the answer to the write
+ * @param {string} [ledger] the ledger that recorded the request, according to the server
+ * @param {Served} [attached] the proof that came with the write's response; without it, the proof is fetched
  * @returns {Promise<{written: ProvedWrite[], transactionId?: string}>}
  */
 export async function proveWritten(prover, sent, ledger, attached) {
@@ -100,7 +107,7 @@ export async function proveWritten(prover, sent, ledger, attached) {
         if (!(error instanceof Unsigned)) {
           throw error;
         }
-        // The members that sign first are others than the trusted ones.
+        // The members that signed first are not enough of the trusted ones, so request all signatures from now on.
         trust.signatures = ALL_SIGNATURES;
         return ask(true);
       });
@@ -123,7 +130,8 @@ export async function proveWritten(prover, sent, ledger, attached) {
 }
 
 /**
- * The evidence does not show where the write begins. The bundle of a transaction does, but a batch has none.
+ * Handles a proof that does not rule out earlier entries of the same write. For a transaction, checks that with its
+ * bundle. A batch has no bundle, so the verdict gets "other-writes".
  *
  * @param {Prover} prover
  * @param {Sent} sent
@@ -144,7 +152,8 @@ async function proveStart(prover, { id, isTransaction }, shown) {
 }
 
 /**
- * A transaction writes nothing for an absent key that it puts and then deletes. Only a proof of state shows that it is absent.
+ * Checks that a key is absent after a transaction that put and then deleted it, which leaves no entry if the key was
+ * absent before. Only a state proof can show absence. Without one, the verdict gets "deletes".
  *
  * @param {Prover} prover
  * @param {SentWrite} write
@@ -170,8 +179,8 @@ async function proveAbsent({ trust, signal, verdict }, { table, key }, parts) {
 }
 
 /**
- * A put adds no entry if its write-once key already has the value. Both must be proved: in a versioned table the equal value
- * could be an old one.
+ * Verifies a put that added no entry because its write-once key already had that value, and returns the existing entry.
+ * Both the value and the table's policy must be proved: in a versioned table, the equal value could be an old revision.
  *
  * @param {Prover} prover
  * @param {SentWrite} write

@@ -1,40 +1,44 @@
-// Takes JSON values apart into fields. Numbers keep all their digits, and a name that occurs twice gives two values.
+// Splits JSON values into fields. Numbers keep all their digits, and a duplicate field name yields two values.
 
 import { toText } from "../codec.js";
 
 /**
- * One value within a JSON value.
+ * One node of a JSON value: a scalar, an array or an object.
  *
  * @typedef {object} JsonNode
- * @property {string} field its name in a condition, such as `lines.price`; empty for the whole
- * @property {string} place the same with its places in arrays, such as `lines[2].price`
+ * @property {string} field the node's path as written in a condition, such as `lines.price`; empty for the root
+ * @property {string} place the path with 1-based array indexes, such as `lines[2].price`
  * @property {"text" | "number" | "boolean" | "null" | "array" | "object"} type
- * @property {string} text as it is written, a text without its quotes. Empty for an array or an object that has content
+ * @property {string} text the node's literal text, or the content of a string. Empty for a non-empty array or object
  */
 
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*|true|false|null|\[\s*\]|\{\s*\}|[[\]{}]/g;
 
-/** @type {Record<string, JsonNode["type"]>} by the first character */
+/**
+ * Maps a token's first character to its type. Any other token is a number.
+ *
+ * @type {Record<string, JsonNode["type"]>}
+ */
 const TYPES = { '"': "text", t: "boolean", f: "boolean", n: "null", "[": "array", "{": "object" };
 
-// The server takes a value that exceeds one of these for no JSON.
+// The server treats a value that exceeds one of the next three limits as not being JSON.
 const DEPTH_MAX = 1000;
 const DIGITS_MAX = 1000;
 const NAME_LENGTH_MAX = 50_000;
 
-/** The characters of a name that needs no quotes. */
+/** The regular expression class of the characters that a field name may have without quotes. */
 export const PLAIN = String.raw`[\p{L}\p{Nd}_$@/\-]`;
 const PLAIN_NAME = new RegExp(`^${PLAIN}+$`, "u");
 
 /**
- * A name as a condition writes it.
+ * Returns a field name in the syntax of a condition: in double quotes if it has special characters.
  *
  * @param {string} name
  */
 export const writtenName = (name) => (PLAIN_NAME.test(name) ? name : `"${name.replaceAll('"', '""')}"`);
 
 /**
- * Everything in a JSON object or array, in the order of its text. Other values have nothing.
+ * Returns all nodes of a JSON object or array, in document order. Any other value has no nodes.
  *
  * @param {Uint8Array} value
  * @returns {JsonNode[]}
@@ -43,7 +47,7 @@ export function nodesOf(value) {
   let json;
   try {
     json = toText(value);
-    JSON.parse(json); // TOKEN takes only valid JSON apart correctly.
+    JSON.parse(json); // Validate first: TOKEN tokenises only valid JSON correctly.
   } catch {
     return [];
   }

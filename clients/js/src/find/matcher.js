@@ -1,4 +1,4 @@
-// Decides whether a value meets conditions, and where it belongs in an order.
+// Evaluates a `find` condition on a value, and computes the value's sort key.
 
 import { nodesOf } from "./fields.js";
 import { ANY_FIELD, parseOrder, parseWhere } from "./parser.js";
@@ -9,10 +9,10 @@ import { BEHIND, compared, encodeNode, inverted, TEXT } from "./values.js";
  * @typedef {{encoded: string, text: string}} Value
  */
 
-// As in SQL, a comparison with a missing value is unknown. With this order, "and" is the minimum and "or" the maximum.
+// SQL's three-valued logic: a comparison with a missing value is UNKNOWN. AND is the minimum, and OR the maximum.
 const [FALSE, UNKNOWN, TRUE] = [0, 1, 2];
 
-/** The fields of one entry. */
+/** The parsed JSON value of one entry. An erased value has no fields. */
 export class Row {
   nodes;
 
@@ -23,7 +23,7 @@ export class Row {
   }
 
   /**
-   * What a field has, without nulls. An array stands for its elements.
+   * Returns the non-null nodes of a field. An array is replaced by its elements.
    *
    * @param {Field} field
    * @returns {import("./fields.js").JsonNode[]}
@@ -37,7 +37,8 @@ export class Row {
   }
 
   /**
-   * Those of them that can be read.
+   * Returns a field's values in their order-preserving encoding. Nodes that cannot be converted to the field's type are
+   * skipped.
    *
    * @param {Field} field
    * @returns {Value[]}
@@ -50,18 +51,30 @@ export class Row {
   }
 }
 
-/** @type {(test: Range | Contains) => string} */
+/**
+ * Returns the type of the values that a test compares, as the first character of their encoding.
+ *
+ * @type {(test: Range | Contains) => string}
+ */
 const typeOf = (test) => (test.kind === "range" ? test.from[0] : TEXT);
 
 /** @type {(test: Range | Contains, value: Value) => boolean} */
 const holds = (test, { encoded, text }) =>
   test.kind === "range" ? test.from <= encoded && encoded < test.to : compared(text, test.field.as).includes(test.part);
 
-/** @type {(test: Test) => (Range | Contains)[]} */
+/**
+ * Returns all range and substring tests in a condition tree.
+ *
+ * @type {(test: Test) => (Range | Contains)[]}
+ */
 const comparisonsIn = (test) =>
   "tests" in test ? test.tests.flatMap(comparisonsIn) : test.kind === "empty" ? [] : [test];
 
-/** @type {(test: Test, row: Row) => number} */
+/**
+ * Evaluates a condition on a row, and returns FALSE, UNKNOWN or TRUE.
+ *
+ * @type {(test: Test, row: Row) => number}
+ */
 function truthOf(test, row) {
   if ("tests" in test) {
     const parts = test.tests.map((part) => truthOf(part, row));
@@ -75,12 +88,14 @@ function truthOf(test, row) {
   return values.length === 0 ? UNKNOWN : values.some((value) => holds(test, value)) ? TRUE : FALSE;
 }
 
+/** The parsed condition and sort order of a `find` query. */
 export class Matcher {
   #ranges;
   #tests;
   #order;
   /**
-   * The fields that it reads, each with the types that are compared; none if it only sorts.
+   * The fields that the query compares or sorts by. `types` has a character for each type that the field is compared
+   * with, and is empty if the field is only used for sorting.
    *
    * @type {Map<string, {field: Field, types: string}>}
    */
@@ -105,7 +120,8 @@ export class Matcher {
   }
 
   /**
-   * A string that is greater the later a row comes. It is `BEHIND` if the row lacks a field of the order.
+   * Returns a row's sort key: a string whose order is the query's order. Returns `BEHIND`, which sorts last, if the row
+   * lacks a sort field.
    *
    * @param {Row} row
    */

@@ -1,4 +1,5 @@
-// Parses conditions, orders and lists of fields, as docs/data/find.md describes them. Text that it cannot read is a TypeError.
+// A recursive-descent parser for the conditions, sort orders and field lists of docs/data/find.md. A syntax error
+// throws a TypeError.
 
 import { PLAIN, writtenName } from "./fields.js";
 import { isDate, MICROS_OF_DAY, parseFieldTime } from "./times.js";
@@ -15,8 +16,10 @@ import {
 } from "./values.js";
 
 /**
- * @typedef {{path: string, as: import("./values.js").Conversion, name: string}} Field `name` has both
- * @typedef {{kind: "range", field: Field, from: string, to: string}} Range encoded values, without `to` itself
+ * @typedef {{path: string, as: import("./values.js").Conversion, name: string}} Field `name` is the path followed by
+ *     the conversion, such as `total:number`
+ * @typedef {{kind: "range", field: Field, from: string, to: string}} Range the encoded values from `from` (inclusive)
+ *     to `to` (exclusive)
  * @typedef {{kind: "contains", field: Field, part: string}} Contains
  * @typedef {Range | Contains | {kind: "empty", field: Field} | {kind: "not" | "and" | "or", tests: Test[]}} Test
  * @typedef {"group" | "sum" | "min" | "max"} Role
@@ -29,7 +32,7 @@ const NUMBER_LENGTH_MAX = 10_000;
 /** @type {(path: string, as: Field["as"]) => Field} */
 const fieldOf = (path, as) => ({ path, as, name: path + as });
 
-/** Stands for every text, number, true and false of a value. */
+/** The wildcard field `*`, which stands for every string, number and boolean in a value. */
 export const ANY_FIELD = { ...fieldOf("*", ":nocase"), name: "*" };
 
 class Tokenizer {
@@ -43,7 +46,8 @@ class Tokenizer {
   }
 
   /**
-   * Passes what a regular expression matches here, and returns it. Upper and lower case are alike.
+   * Consumes and returns what a regular expression matches at the current position, ignoring case. Returns undefined if
+   * there is no match.
    *
    * @param {string} pattern
    */
@@ -60,7 +64,7 @@ class Tokenizer {
   }
 
   /**
-   * Passes a sign or a whole word, if it is next.
+   * Consumes an operator or a whole keyword, and the white space after it. Returns whether the token was next.
    *
    * @param {string} word
    */
@@ -69,7 +73,11 @@ class Tokenizer {
     return this.match(`${pattern}[${SPACE}]*`) !== undefined;
   }
 
-  /** @param {string} what */
+  /**
+   * Creates the syntax error for the current position.
+   *
+   * @param {string} what
+   */
   expected(what) {
     const rest = this.#text.slice(this.at);
     const found = rest === "" ? "the end" : `'${rest.length > 20 ? `${rest.slice(0, 20)}…` : rest}'`;
@@ -90,7 +98,10 @@ class Tokenizer {
     return this.at === this.#text.length;
   }
 
-  /** The text in quotes that is next, if there is one. A doubled quote stands for one. */
+  /**
+   * Consumes a quoted string and returns its content, or undefined if no quote is next. A doubled quote is an escaped
+   * quote.
+   */
   quoted() {
     const quote = this.#text[this.at];
     if (quote !== "'" && quote !== '"') {
@@ -118,7 +129,7 @@ class Tokenizer {
   }
 
   /**
-   * Reads items for as long as a sign or a word separates them.
+   * Parses one or more items that are separated by an operator or keyword.
    *
    * @template T
    * @param {string} separator
@@ -134,10 +145,12 @@ class Tokenizer {
 }
 
 /**
+ * Parses a whole string with `read`, and rejects trailing input. A blank string gives no items.
+ *
  * @template T
  * @param {string} text
  * @param {(input: Tokenizer) => T[]} read
- * @param {string} otherwise what else than the end could follow
+ * @param {string} otherwise for the error message: the tokens that could have continued the input
  */
 function whole(text, read, otherwise) {
   const input = new Tokenizer(text);
@@ -166,7 +179,8 @@ function disjunction(input, depth) {
 }
 
 /**
- * The ranges of one field become one range, so that one element of an array must meet all of them.
+ * Parses tests joined by `and`. Ranges on the same field are intersected, so that a single element of an array must
+ * meet all of them.
  *
  * @type {(input: Tokenizer, depth: number) => Test}
  */
@@ -185,7 +199,11 @@ function conjunction(input, depth) {
   return joined("and", [...others, ...ranges.values()]);
 }
 
-/** @type {(input: Tokenizer, depth: number) => Test} */
+/**
+ * Parses one operand of `and`: a parenthesised condition, a negation, or a test of one field.
+ *
+ * @type {(input: Tokenizer, depth: number) => Test}
+ */
 function single(input, depth) {
   if (depth > DEPTH_MAX) {
     throw input.expected(`at most ${DEPTH_MAX} levels of parentheses and 'not'`);
@@ -195,7 +213,7 @@ function single(input, depth) {
     input.expect(")", "'and', 'or' or )");
     return inside;
   }
-  // "not" may also be the name of a field.
+  // "not" is a field name, not a negation, if an operator follows it.
   const begin = input.at;
   if (input.take("not") && !input.match("[=<>!.:]") && !input.take("starts with")) {
     return not(single(input, depth + 1));
@@ -221,7 +239,11 @@ function single(input, depth) {
   return input.take("not") ? not(comparison(field, input)) : comparison(field, input);
 }
 
-/** @type {(field: Field, input: Tokenizer) => Test} */
+/**
+ * Parses the operator and operand that follow a field name.
+ *
+ * @type {(field: Field, input: Tokenizer) => Test}
+ */
 function comparison(field, input) {
   if (input.take("contains")) {
     return { kind: "contains", field, part: textFor(field, input) };
@@ -249,7 +271,11 @@ function comparison(field, input) {
     : { ...value, from: below ? type : value.from, to: equal ? value.to : value.from };
 }
 
-/** @type {(field: Field, input: Tokenizer) => string} */
+/**
+ * Parses the quoted string after `contains` or `starts with`, and folds its case if the field has `:nocase`.
+ *
+ * @type {(field: Field, input: Tokenizer) => string}
+ */
 function textFor(field, input) {
   const text = field.as === "" || field.as === ":nocase" ? input.quoted() : undefined;
   if (text === undefined) {
@@ -260,7 +286,7 @@ function textFor(field, input) {
 }
 
 /**
- * Reads a value. A date is equal to every time of its day.
+ * Parses a literal, and returns the range of encoded values that equal it. A date equals every time on that day.
  *
  * @type {(field: Field, input: Tokenizer) => Range}
  */
@@ -293,8 +319,9 @@ function equalTo(field, input) {
 }
 
 /**
- * Parses conditions. An entry is found if it has a value in each of the ranges, and passes the rest. A field of the order
- * counts only with values in its range.
+ * Parses a `where` condition into per-field `ranges` and the remaining tests (`rest`). An entry matches if it has a
+ * value in each range and passes the remaining tests. If a sort field has a range, only its values in that range
+ * determine the order.
  *
  * @param {string} text
  */
@@ -302,7 +329,7 @@ export function parseWhere(text) {
   const tests = whole(text, (input) => conjuncts(disjunction(input, 0)), "'and', 'or'");
   const ranges = new Map(tests.flatMap((test) => (test.kind === "range" ? [[test.field.name, test]] : [])));
   const rest = tests.filter((test) => test.kind !== "range");
-  // A choice of values of one field and type lies between the first and the last of them.
+  // An `or` of ranges on one field and type also implies a range: from its lowest bound to its highest.
   for (const choices of rest.flatMap((test) => (test.kind === "or" ? [test.tests] : []))) {
     const all = choices.flatMap((test) => (test.kind === "range" ? test : []));
     const kinds = new Set(all.map(({ field, from }) => from[0] + field.name));
@@ -315,7 +342,7 @@ export function parseWhere(text) {
 }
 
 /**
- * Parses an order. A field that it names again cannot change it.
+ * Parses a sort order. Repetitions of a field are dropped, because they cannot affect the order.
  *
  * @param {string} text
  */
@@ -331,6 +358,8 @@ export function parseOrder(text) {
 }
 
 /**
+ * Parses the field list of `groupBy`, `sum`, `min` or `max` into result columns, without duplicates.
+ *
  * @param {Role} role
  * @param {string} text
  * @returns {Column[]}

@@ -1,4 +1,4 @@
-// Filters, sorts and adds up entries in this process, with the results of the server's find.
+// Filters, sorts and aggregates entries in the client, with the same results as the server's `find`.
 
 import { compare } from "../codec.js";
 import { missingValue } from "../errors.js";
@@ -14,19 +14,25 @@ import { BEHIND, BOOLEAN, bounded, decimalIn, encodeText, formatDecimal, NUMBER,
  * @import { Gap, Group, SearchOptions, SearchResult } from "../types.js"
  * @import { Column, Field } from "./parser.js"
  * @import { Decimal } from "./values.js"
- * @typedef {{encoded: string, shown: string | boolean, number?: Decimal}} Cell a value of a column
+ * @typedef {{encoded: string, shown: string | boolean, number?: Decimal}} Cell one value of a group or aggregate column
  */
 
-/** A longer value is in no sum and names no group. */
+/** The maximum encoded length of a non-numeric value that is used as a group key, minimum or maximum. */
 const ENCODED_LENGTH_MAX = 1000;
 
-/** @type {Record<string, RegExp>} What a period leaves out of a time. */
+/**
+ * For each grouping period, matches the suffix to remove from an ISO 8601 time.
+ *
+ * @type {Record<string, RegExp>}
+ */
 const WITHIN_PERIOD = { ":day": /T.*/, ":month": /-\d\dT.*/, ":year": /-\d\d-\d\dT.*/ };
 
 /** @type {(one: string, other: string) => number} */
 const byText = (one, other) => Number(one > other) - Number(one < other);
 
 /**
+ * Converts a field's value to a cell of a group or aggregate column.
+ *
  * @param {Column} column
  * @param {import("./matcher.js").Value} value
  * @returns {Cell | undefined} undefined if the column cannot use the value
@@ -50,7 +56,11 @@ function cellOf({ role, period }, { encoded, text }) {
   return { encoded, shown: encoded[0] === BOOLEAN ? text === "true" : text };
 }
 
-/** @type {(column: Column, before: Cell | undefined, cell: Cell | undefined) => Cell | undefined} */
+/**
+ * Folds a cell into a column's running sum, minimum or maximum. A group column keeps its first cell.
+ *
+ * @type {(column: Column, before: Cell | undefined, cell: Cell | undefined) => Cell | undefined}
+ */
 function combined({ role }, before, cell) {
   if (!before || !cell || role === "group") {
     return before ?? cell;
@@ -62,11 +72,14 @@ function combined({ role }, before, cell) {
   return (role === "min" ? cell.encoded < before.encoded : cell.encoded > before.encoded) ? cell : before;
 }
 
-/** Counts the entries in which one use of a field finds nothing, or something that it cannot use. */
+/**
+ * Counts the entries in which a field is missing, or has a value that a condition, sort order or aggregate cannot use.
+ * Results call these counts a gap.
+ */
 class GapCounter {
   /**
    * @param {Field} field
-   * @param {string} types those that a condition compares; empty for any
+   * @param {string} types a character for each type that a condition compares the field with; empty to accept any type
    */
   constructor(field, types = "") {
     this.types = types;
@@ -76,7 +89,7 @@ class GapCounter {
   }
 
   /**
-   * Whether the field has values, and all of them can be compared.
+   * Returns whether the field has at least one value in a row, and all its values have a comparable type.
    *
    * @param {Row} row
    */
@@ -96,17 +109,31 @@ class GapCounter {
   }
 }
 
-/** @param {Matcher} matcher */
+/**
+ * Creates a `GapCounter` for each field that a query compares or sorts by.
+ *
+ * @param {Matcher} matcher
+ */
 export const countersOf = ({ uses }) => [...uses.values()].map(({ field, types }) => new GapCounter(field, types));
 
-/** @param {GapCounter[]} counters */
+/**
+ * Returns the non-zero counts of missing and unreadable values. If several counters have counts for one field, the
+ * first is used.
+ *
+ * @param {GapCounter[]} counters
+ */
 export function gapsOf(counters) {
   const gaps = counters.map(({ gap }) => gap).filter(({ missing, unreadable }) => missing + unreadable > 0);
   return gaps.filter(({ field }, i) => gaps.findIndex((gap) => gap.field === field) === i);
 }
 
+/** Groups rows and computes their aggregates, like SQL's GROUP BY. */
 class Groups {
-  /** @type {Map<string, {count: number, cells: (Cell | undefined)[], currencies?: Currencies}>} by their places in the order */
+  /**
+   * The groups, by their concatenated encoded group values, which also give the sort order.
+   *
+   * @type {Map<string, {count: number, cells: (Cell | undefined)[], currencies?: Currencies}>}
+   */
   #groups = new Map();
   #columns;
 
@@ -120,19 +147,20 @@ class Groups {
     ];
     this.counters = this.#columns.map(({ field }) => new GapCounter(field));
     if (this.#columns.length > 0 && this.#columns[0].role !== "group") {
-      this.#groups.set("", { count: 0, cells: [] }); // As in SQL, a sum of nothing is an answer too.
+      this.#groups.set("", { count: 0, cells: [] }); // As in SQL, aggregating no rows still gives one group.
     }
   }
 
   /**
-   * What a row brings to each column. That also counts its gaps.
+   * Returns a row's contribution to each column, and counts the row's missing and unreadable fields.
    *
    * @param {Row} row
    */
   cellsOf(row) {
     return this.#columns.map((column, i) => {
       const all = row.valuesIn(column.field).map((value) => cellOf(column, value));
-      // A row is in one group, or the sums of the groups would count it twice.
+      // A row must fall into only one group, or it would be summed twice. So a group field with several distinct values
+      // is unusable.
       const unique = column.role !== "group" || all.every((cell) => cell?.encoded === all[0]?.encoded);
       const used = unique ? all.filter(Boolean) : [];
       this.counters[i].count(row, used.length > 0 && used.length === row.nodesIn(column.field).length);
@@ -170,10 +198,11 @@ class Groups {
 }
 
 /**
- * Filters, sorts and adds up entries in this process, by the rules of `find`. The result is as certain as the entries are: that of
- * a proved scan is proved. Unlike `find`, it puts entries that lack a field of the order at the end, and drops none.
+ * Filters, sorts and aggregates entries in the client, by the rules of `find`. The result is as trustworthy as the
+ * input: for a proved scan, the result is proved too. Unlike `find`, this function sorts entries that lack a sort field
+ * last instead of dropping them.
  *
- * It throws a `TypeError` if it cannot read the options, and an `UnprovedError` if a value that it needs is withheld.
+ * Throws a `TypeError` if the options are invalid, and an `UnprovedError` if a value that the search needs is withheld.
  *
  * @template {Pick<Entry, "key" | "value"> & Partial<Pick<Entry, "state" | "sequence">>} E
  * @param {Iterable<E> | AsyncIterable<E>} entries
@@ -201,7 +230,7 @@ export async function search(entries, options = {}) {
     if (entry.value) {
       groups.add(row);
     } else if (uses.length === 0) {
-      // An erased value is in no group, and it is missing from the sums.
+      // An erased value belongs to no group. Only count its fields as missing from the aggregates.
       groups.cellsOf(row);
     }
   }

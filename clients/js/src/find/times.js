@@ -1,4 +1,5 @@
-// Reads and writes times exactly as the server does. `Date.parse` accepts other texts in each browser, so nothing uses it.
+// Parses and formats times exactly as the server does. `Date.parse` is avoided, because browsers differ in what it
+// accepts.
 
 export const MICROS_OF_DAY = 86_400_000_000n;
 
@@ -7,7 +8,7 @@ const TIME =
   /^(\d{4}|\+\d{5,10}|-(?!0+-)\d{4,10})-(\d\d)-(\d\d)T(\d\d):(\d\d)(?::(\d\d)(?:\.(\d{0,9}))?)?(?:Z|([+-])(\d\d)(?::([0-5]\d)(?::([0-5]\d))?)?)$/i;
 const OFFSET_SECONDS_MAX = 18 * 3600;
 
-/** The names of zones that mean one offset. */
+/** Maps unambiguous time zone abbreviations to their UTC offsets. */
 const OFFSETS = new Map(
   Object.entries({
     Z: "UTC GMT WET",
@@ -32,18 +33,19 @@ const OFFSETS = new Map(
   }).flatMap(([offset, names]) => names.split(" ").map((name) => [name, offset])),
 );
 
-/** The calendar repeats after 400 years, so a `Date` can work out years that it cannot hold. */
+/** The Gregorian calendar's cycle. Shifting by whole cycles lets `Date` handle years outside its range. */
 const MICROS_OF_400_YEARS = 146_097n * MICROS_OF_DAY;
 
 /**
- * Whether a text that `parseFieldTime` reads has no time of the day.
+ * Returns whether a string that `parseFieldTime` accepts is a date without a time of day.
  *
  * @param {string} text
  */
 export const isDate = (text) => text.length === DATE_LENGTH;
 
 /**
- * The microseconds since the Unix epoch of a time with its zone, such as 2026-06-30T23:59:59+02:00. Undefined for other texts.
+ * Parses an ISO 8601 time with an offset, such as 2026-06-30T23:59:59+02:00, into microseconds since the Unix epoch.
+ * Returns undefined for any other string.
  *
  * @param {string} text
  * @returns {bigint | undefined}
@@ -67,7 +69,8 @@ export function parseTime(text) {
 }
 
 /**
- * Like `parseTime`, for a field or a condition. A date is its beginning, and a time without a zone is in UTC.
+ * Parses a time in a JSON field or a condition into microseconds since the Unix epoch, or returns undefined. A date
+ * means the start of its day, and the default time zone is UTC.
  *
  * @param {string} text
  * @returns {bigint | undefined}
@@ -85,9 +88,9 @@ export function parseFieldTime(text) {
 }
 
 /**
- * A time in UTC, such as 2026-06-30T23:59:59Z.
+ * Formats a time in ISO 8601 and UTC, such as 2026-06-30T23:59:59Z.
  *
- * @param {bigint} micros
+ * @param {bigint} micros since the Unix epoch
  */
 export function formatTime(micros) {
   const rest = ((micros % MICROS_OF_400_YEARS) + MICROS_OF_400_YEARS) % MICROS_OF_400_YEARS;

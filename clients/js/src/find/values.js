@@ -1,11 +1,11 @@
-// The values of fields. Each is encoded as a string whose order is that of the values: false, true, numbers, texts by code
-// points, times. Its first character is its type, and no encoding is the beginning of another.
+// An order-preserving string encoding of field values. The order is: false, true, numbers, strings (by code point),
+// times. The first character gives the type, and no encoding is a prefix of another.
 
 import { parseFieldTime } from "./times.js";
 
 /**
  * @import { JsonNode } from "./fields.js"
- * @typedef {{units: bigint, scale: number}} Decimal the units divided by 10 to the power of the scale
+ * @typedef {{units: bigint, scale: number}} Decimal the exact number `units` / 10^`scale`
  * @typedef {"" | ":number" | ":time" | ":nocase"} Conversion
  */
 
@@ -14,10 +14,13 @@ export const NUMBER = "b";
 export const TEXT = "c";
 export const TIME = "d";
 
-/** A string with this behind it is greater than all that begin with the string. */
+/**
+ * Sorts after every character of an encoding, so `prefix + BEHIND` is an upper bound for all encodings with that
+ * prefix.
+ */
 export const BEHIND = "\uffff";
 
-/** What Java counts as white space. */
+/** The characters that Java's `Character.isWhitespace` accepts, for use in a regular expression class. */
 export const SPACE = String.raw`\t-\r\x1c-\x20\u1680\u2000-\u2006\u2008-\u200a\u2028\u2029\u205f\u3000`;
 
 const DECIMAL = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;
@@ -25,7 +28,10 @@ const WITHIN_SPACE = new RegExp(`^[${SPACE}]*([^${SPACE}]*)[${SPACE}]*$`);
 const NUMBER_LENGTH_MAX = 1000;
 const EXPONENT_LENGTH_MAX = 9;
 
-/** The most digits on each side of the point that sums and groups take. The sum of 1e999999 and 1 would fill the memory. */
+/**
+ * The maximum number of digits on each side of the decimal point in sums and groups. Without a limit, the exact sum of
+ * 1e999999 and 1 would exhaust memory.
+ */
 const DIGITS_MAX = 100;
 
 /**
@@ -41,7 +47,8 @@ export function parseDecimal(text) {
 }
 
 /**
- * The number in the text of a field.
+ * Parses a field's text as a number, ignoring surrounding white space. Returns undefined if the text is not a number,
+ * or is too long.
  *
  * @param {string} text
  */
@@ -59,7 +66,8 @@ const digitsOf = ({ units }) => String(units < 0 ? -units : units);
 const unitsAt = (decimal, scale) => decimal.units * 10n ** BigInt(scale - decimal.scale);
 
 /**
- * A number without an exponent; undefined if that takes too many digits.
+ * Rescales a decimal to a non-negative scale, so that it can be written without an exponent. Returns undefined if
+ * either side of the point would exceed `DIGITS_MAX` digits.
  *
  * @param {Decimal} decimal
  * @returns {Decimal | undefined}
@@ -77,7 +85,11 @@ export function plus(one, other) {
   return { units: unitsAt(one, scale) + unitsAt(other, scale), scale };
 }
 
-/** @param {Decimal} decimal without an exponent */
+/**
+ * Formats a decimal without an exponent.
+ *
+ * @param {Decimal} decimal its scale must not be negative
+ */
 export function formatDecimal(decimal) {
   const { units, scale } = decimal;
   const digits = digitsOf(decimal).padStart(scale + 1, "0");
@@ -85,7 +97,7 @@ export function formatDecimal(decimal) {
 }
 
 /**
- * The encoding for the opposite order.
+ * Complements each byte of an encoded value, which reverses the sort order.
  *
  * @param {string} encoded
  */
@@ -97,7 +109,11 @@ export const encodeBoolean = (truth) => BOOLEAN + Number(truth);
 /** @param {bigint} micros */
 export const encodeTime = (micros) => TIME + (micros + 2n ** 63n).toString(16).padStart(17, "0");
 
-/** @param {Decimal} decimal */
+/**
+ * Encodes a number as its sign, its biased exponent and its significant digits, so that string order is numeric order.
+ *
+ * @param {Decimal} decimal
+ */
 export function encodeNumber(decimal) {
   const digits = digitsOf(decimal);
   const amount = `${digits.length - decimal.scale + 5e10}${digits.replace(/0+$/, "")}!`;
@@ -105,7 +121,7 @@ export function encodeNumber(decimal) {
 }
 
 /**
- * The beginning of the encodings of all texts that begin with this one.
+ * Returns the common prefix of the encodings of all strings that begin with `text`.
  *
  * @param {string} text
  */
@@ -118,14 +134,14 @@ export function encodePrefix(text) {
 export const encodeText = (text) => `${encodePrefix(text)}\0\x01`;
 
 /**
- * A text in the form in which a field compares it.
+ * Normalises a string for comparison: folds its case if the conversion is `:nocase`.
  *
  * @type {(text: string, as: Conversion) => string}
  */
 export const compared = (text, as) => (as === ":nocase" ? text.toLowerCase().toUpperCase() : text);
 
 /**
- * The value of a field; undefined if it has another type or form.
+ * Encodes a JSON node under a field's conversion, such as `:number`. Returns undefined if the node cannot be converted.
  *
  * @param {Pick<JsonNode, "type" | "text">} node
  * @param {Conversion} as

@@ -1,17 +1,24 @@
-// The end user in the author of an entry (LEDGER.md, section End users).
+// Parses and matches the author of an entry, as docs/internals/LEDGER.md specifies under "End users".
 
 import { hex, sha256 } from "./bytes.js";
 
 /**
- * `principal` wrote the entry. It is an id or empty if there is an end user, and otherwise the whole author.
+ * The parts of an entry's author. `principal` wrote the entry on behalf of the end user `onBehalfOf`. With an end user,
+ * `principal` is an id or empty. Without one, it is the whole author string.
  *
  * @typedef {{principal: string, onBehalfOf?: string, reference?: string}} Author
  */
 
+/**
+ * Matches the mark that a writer such as the PostgreSQL connector appends to a reference, if an entry may include
+ * changes that its author did not make.
+ */
 const followMark = / \| may include (?:a migration|earlier changes)$/;
 
 /**
- * @param {string} author as the ledger has it
+ * Splits an author of the form `ID/USER#REFERENCE` into principal, end user and optional reference.
+ *
+ * @param {string} author as recorded in the ledger
  * @returns {Author}
  */
 export function parseAuthor(author) {
@@ -20,7 +27,8 @@ export function parseAuthor(author) {
 }
 
 /**
- * An end user or a reference for people. An unusual one gets quotes, so that no part of it seems to name a principal.
+ * Formats an end user or reference for display. A string with unusual characters, or one that begins like a principal's
+ * id, is quoted, so that no part of it can pass for a principal.
  *
  * @param {string} text
  */
@@ -35,7 +43,8 @@ const escaped = new RegExp(
 );
 
 /**
- * The end user that stands for a login name.
+ * Returns the end user that is recorded for a login name (its substitute): reserved characters are percent-encoded, and
+ * a result over 128 bytes is truncated and ends with a hash.
  *
  * @param {string} login
  */
@@ -52,9 +61,10 @@ async function endUserOf(login) {
 }
 
 /**
- * A function that says whether a search finds an author. It also finds a substitute by the real name.
+ * Returns a predicate that tests whether an author matches an author filter. A login name also matches its escaped
+ * substitute.
  *
- * @param {string} wanted as in `isAuthor`
+ * @param {string} wanted the filter, in a form that `isAuthor` accepts
  * @returns {Promise<(author: string) => boolean>}
  */
 export async function authorFilter(wanted) {
@@ -69,10 +79,10 @@ export async function authorFilter(wanted) {
 }
 
 /**
- * Whether a search finds an author. An id finds all that its principal has written, and never an end user.
- * A reference is also found with a mark of the command `follow` at its end.
+ * Returns whether an author matches an author filter. An id matches everything that its principal wrote, and never an
+ * end user of that name. A reference also matches if the entry has it with a `followMark` appended.
  *
- * @param {string} author as the ledger has it
+ * @param {string} author as recorded in the ledger
  * @param {string} wanted an id, `USER`, `/USER` or `ID/USER`; the last two may end with `#REFERENCE`
  */
 function isAuthor(author, wanted) {

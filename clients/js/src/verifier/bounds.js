@@ -1,4 +1,4 @@
-// Checks the line of an evidence file that says which blocks a part is about.
+// Checks the bounds line of an evidence file, which gives the range of blocks that one shard's part covers.
 
 import { base64, hex } from "./bytes.js";
 import { ledgerOf } from "./checkpoint.js";
@@ -15,7 +15,9 @@ import { leadsTo, leafHash } from "./tree.js";
  */
 
 /**
- * Checks that the period is the one of the question. Block times never go back, so two neighbouring blocks enclose a time.
+ * Checks that the blocks from `start` to before `end` are the query's period. Block timestamps never decrease, so a
+ * bound is right for a time if that time lies between the two adjacent blocks. Returns the bounds, and the timestamp of
+ * the block before each.
  *
  * @param {Context} context
  * @param {Map<string, unknown>} fields
@@ -42,13 +44,18 @@ async function checkPeriod({ version, head, question, shard, shards, blocks }, f
     times[height] = header.timestamp;
     blocks.dated(header);
   }
-  /** @type {(moment: NonNullable<Question["to"]>, bound: number) => boolean} */
+  /**
+   * Tests whether the query's point in time corresponds to the block count `bound`.
+   *
+   * @type {(moment: NonNullable<Question["to"]>, bound: number) => boolean}
+   */
   const fixes = ({ heights: cut, time = 0 }, bound) =>
     cut
       ? cut.length === shards && cut[shard] + 1 === bound
       : (bound === 1 || times[bound - 1] <= time) && (bound === head.size || times[bound] > time);
   must(question?.from ? fixes(question.from, start) : start === 1, "the period does not begin where the question says");
-  // Totals follow their period. So the writer of version 4 chooses an open end, and the verdict names its date.
+  // In version 4, the writer chooses the end if the query has none, because totals are written after the period that
+  // they cover. The verdict states that end's date.
   must(
     question?.to ? fixes(question.to, end) : version >= 4 || end === head.size,
     "the period does not end where the question says",
@@ -56,7 +63,12 @@ async function checkPeriod({ version, head, question, shard, shards, blocks }, f
   return { start, end, startTime: times[start - 1], endTime: times[end - 1] };
 }
 
-/** @type {(context: Context, object: unknown) => Promise<string>} Returns the layout's value in hex. */
+/**
+ * Checks the receipt of the shard layout, which must list this ledger at this shard's index. Returns the layout in hex,
+ * or "" without shards.
+ *
+ * @type {(context: Context, object: unknown) => Promise<string>}
+ */
 async function checkLayout({ head, shard, shards, signers, threshold }, object) {
   if (shards === 1) {
     must(object === null, "a single ledger has no layout");
@@ -73,6 +85,8 @@ async function checkLayout({ head, shard, shards, signers, threshold }, object) 
 }
 
 /**
+ * Checks a part's bounds line, and returns its period and shard layout.
+ *
  * @param {Context} context
  * @param {string} line
  */

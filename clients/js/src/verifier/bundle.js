@@ -1,4 +1,5 @@
-// Checks the bundle of a transaction with only the public keys, as docs/internals/LEDGER.md specifies. The entry point is checkBundle.
+// Checks a transaction's bundle using only public keys, as docs/internals/LEDGER.md specifies. The entry point is
+// checkBundle.
 
 import { base64, equal, hex } from "./bytes.js";
 import { hashesOf, mustHave, StrictJson } from "./json.js";
@@ -10,24 +11,25 @@ const PARTS_MAX = 64;
 export const PLAIN_COMMIT = '{"outcome":"committed"}';
 
 /**
- * What a transaction has written in one ledger.
+ * The verified writes of a transaction in one ledger.
  *
  * @typedef {object} Part
- * @property {import("./receipt.js").Proved} outcome its entry in _tx
- * @property {string} value the value of the outcome
- * @property {import("./receipt.js").Entry[]} entries its writes
+ * @property {import("./receipt.js").Proved} outcome the transaction's entry in `_tx`
+ * @property {string} value the value of `outcome`
+ * @property {import("./receipt.js").Entry[]} entries the writes, which directly precede `outcome`
  * @property {number} first the sequence of the first write
- * @property {string} written the number and the digest of the writes, as a commit names them
+ * @property {string} written the count and digest of the writes, as the JSON fields that the commit record has for them
  */
 
 /**
- * A write that belongs to a cut although its shard has finished it later. `bundle` is the text that proves it.
+ * A late write: its transaction committed within a cross-shard snapshot, but its shard applied it only after that
+ * snapshot. It still belongs to the snapshot. `bundle` is the JSON that proves the write.
  *
  * @typedef {{table: string, key: Uint8Array, ledgerId: string, sequence: number, bundle: string}} LateEntry
  */
 
 /**
- * Whether JSON begins as a bundle does. No receipt begins so.
+ * Returns whether JSON text begins like a bundle, which distinguishes it from a receipt.
  *
  * @param {string} text
  * @returns {boolean}
@@ -37,7 +39,7 @@ export function isBundle(text) {
 }
 
 /**
- * Parses a bundle. It proves nothing.
+ * Parses a bundle into its parts, without verifying them.
  *
  * @param {string} text
  */
@@ -61,7 +63,8 @@ export function parseBundle(text) {
 }
 
 /**
- * Checks that the entries of a part stand right before its outcome, in the same batch.
+ * Checks that the entries of a bundle's part directly precede the part's outcome in the same batch, by a Merkle range
+ * proof. Returns the parsed entries and their leaf hashes.
  *
  * @param {ReturnType<typeof parseBundle>[number]} part
  * @param {import("./receipt.js").Proved} outcome
@@ -80,7 +83,8 @@ export async function checkAdjacent({ receipt, previous, entries: data, path }, 
 }
 
 /**
- * Steps 1 to 3 for one part.
+ * Checks one part of a bundle: its outcome's receipt, and that its entries precede the outcome. These are steps 1 to 3
+ * of "Bundle" in docs/internals/LEDGER.md.
  *
  * @param {ReturnType<typeof parseBundle>[number]} part
  * @param {import("./receipt.js").Key[][]} signers
@@ -112,10 +116,11 @@ async function checkPart(part, signers, threshold) {
 }
 
 /**
- * Checks a bundle. Returns its parts, the home first, or throws Refused.
+ * Checks a bundle, or throws `Refused`. Returns one part for each ledger. The first is that of the home shard, which
+ * has the commit record.
  *
- * @param {string} text the bundle
- * @param {import("./receipt.js").Key[][]} signers the result of parseSigners
+ * @param {string} text the bundle's JSON
+ * @param {import("./receipt.js").Key[][]} signers the result of `parseSigners`
  * @param {number} threshold how many of the signers must have signed, in each ledger
  * @returns {Promise<Part[]>}
  */
@@ -135,7 +140,7 @@ export async function checkBundle(text, signers, threshold) {
     must(others.length === 0 && !home.outcome.joined, "something follows the commit of a ledger without shards");
     return parts;
   }
-  // Write the outcomes that these parts must have, and compare the texts.
+  // Rebuild the outcome records that these parts imply, and compare them with the proved ones as strings.
   const named = others.map((part) => {
     const prepared = Number(/"prepared":([0-9]{1,16}),/.exec(part.value)?.[1]);
     const done =
@@ -152,11 +157,13 @@ export async function checkBundle(text, signers, threshold) {
 }
 
 /**
- * The writes of a transaction that its shards have finished after a cut. The cut must have its commit.
+ * Returns the writes of a transaction that its shards applied after a cross-shard snapshot. Throws `Refused` unless the
+ * snapshot contains the transaction's commit.
  *
  * @param {Part[]} parts
- * @param {(ledgerId: string) => number | undefined} heightOf the cut; undefined for a ledger that does not matter
- * @param {string} bundle
+ * @param {(ledgerId: string) => number | undefined} heightOf returns the snapshot's height in a ledger; undefined to
+ *     ignore that ledger
+ * @param {string} bundle the bundle's JSON, which is attached to each result
  * @returns {LateEntry[]}
  */
 export function lateEntries(parts, heightOf, bundle) {

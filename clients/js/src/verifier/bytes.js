@@ -1,18 +1,19 @@
-// Bytes, their forms as text, and their hashes.
+// Byte array utilities: base64, hex, UTF-8 and SHA-256.
 
 import { must, Refused } from "./refused.js";
 
-/** The SHA-256 of no bytes, in hex. */
+/** The SHA-256 of the empty input, in hex. */
 export const EMPTY_HASH = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
 const STRICT_UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
- * Decodes standard base64, of which each byte string has exactly one form.
+ * Decodes standard base64. Throws `Refused` unless the encoding is canonical, so that each byte string has only one
+ * form.
  *
  * @param {unknown} text
- * @param {string} what
+ * @param {string} what names the input in error messages
  * @returns {Uint8Array}
  */
 export function base64(text, what) {
@@ -27,7 +28,11 @@ export function base64(text, what) {
   return bytesOf(binary);
 }
 
-/** @param {string} binary has a character for each byte */
+/**
+ * Converts a binary string to bytes.
+ *
+ * @param {string} binary has one character for each byte
+ */
 export function bytesOf(binary) {
   const bytes = new Uint8Array(binary.length);
   for (let i = 0; i < bytes.length; i++) {
@@ -70,7 +75,8 @@ export function equal(one, other) {
 }
 
 /**
- * In Node.js, WebCrypto hands each hash to another thread. That takes much longer than the hash itself.
+ * Node's synchronous `crypto.hash`, or undefined where it is unavailable. Node's WebCrypto hands each hash to another
+ * thread, which takes much longer than the hash itself.
  *
  * @type {((algorithm: string, data: Uint8Array, encoding: "binary") => string) | undefined}
  */
@@ -93,7 +99,7 @@ export async function sha256(...parts) {
 }
 
 /**
- * A big-endian number of 2, 4 or 8 bytes.
+ * Reads an unsigned big-endian integer of `length` bytes at the offset `at`. Throws `Refused` if it exceeds 2^53 - 1.
  *
  * @param {Uint8Array} bytes
  * @param {number} at

@@ -1,4 +1,4 @@
-// Verifier keys, signed checkpoints, and the proof that connects two checkpoints.
+// Parses and checks public keys ("verifier keys"), signed checkpoints, and consistency proofs ("growth").
 
 import { base64, EMPTY_HASH, equal, hex, mustBePlain, sha256 } from "./bytes.js";
 import { hashesOf, numberOf, StrictJson } from "./json.js";
@@ -6,25 +6,31 @@ import { must, Refused, Unreadable } from "./refused.js";
 import { growsInto } from "./tree.js";
 
 /**
- * @typedef {{name: string, id: string, bytes: Uint8Array, end?: KeyEnd}} Key
- * @typedef {{size: number, root: Uint8Array, stolen: boolean, retired?: RetiredKeys}} KeyEnd where a key list ends a key.
- *   Without `retired`, the key does not count
+ * @typedef {{name: string, id: string, bytes: Uint8Array, end?: KeyEnd}} Key a public key. Only a retired key has `end`
+ * @typedef {{size: number, root: Uint8Array, stolen: boolean, retired?: RetiredKeys}} KeyEnd the last tree that a
+ *     retired key may sign, according to a key list. `stolen` marks a compromised key. The key counts only if `retired`
+ *     is set (see `forThePast`)
  * @typedef {ReturnType<typeof parseCheckpoint>} Checkpoint
  */
 
 /**
- * Decides about a checkpoint that reaches the threshold only with a retired key.
+ * The caller's policy for a checkpoint that reaches the signature threshold only with a retired key.
  *
  * @typedef {object} RetiredKeys
- * @property {(checkpoint: Checkpoint, end: KeyEnd) => Promise<ReturnType<typeof parseGrowth>[]>} proofs gives consistency
- *   proofs, of which one may lead from the checkpoint to the end
- * @property {Set<string>} [unproved] gets the reason if a checkpoint is neither proved nor disproved. Without it, that is refused
- * @property {() => void} [onUnlinked] is called if no proof leads from a checkpoint to the end
+ * @property {(checkpoint: Checkpoint, end: KeyEnd) => Promise<ReturnType<typeof parseGrowth>[]>} proofs supplies
+ *     candidate consistency proofs from the checkpoint to the key's last valid tree
+ * @property {Set<string>} [unproved] collects the reason if a checkpoint is neither proved nor disproved. Without this
+ *     set, such a checkpoint is rejected
+ * @property {() => void} [onUnlinked] is called if no consistency proof from a checkpoint to the key's last valid tree
+ *     was supplied
  */
 
 const SIGNATURES_MAX = 64;
 const FIELD_PRIME = 2n ** 255n - 19n;
-/** The y coordinates of the points whose order divides 8. Anybody can make signatures that such a key seems to confirm. */
+/**
+ * The y coordinates of the Ed25519 points of small order (dividing 8). Anybody can forge signatures for such a public
+ * key.
+ */
 const SMALL_ORDER = [
   0n,
   1n,
@@ -34,7 +40,7 @@ const SMALL_ORDER = [
 ];
 
 /**
- * A verifier key: name+key_id+base64.
+ * Parses a ledger's public key of the form `name+key_id+base64`, whose name must end with a ledger id.
  *
  * @param {string} text
  * @returns {Promise<Key>}
@@ -46,7 +52,7 @@ export async function parseKey(text) {
 }
 
 /**
- * A verifier key, which its end may follow: "VKEY until SIZE ROOT [stolen]".
+ * Parses a public key that may be followed by its last valid tree, as in a key list: "VKEY until SIZE ROOT [stolen]".
  *
  * @param {string} text
  * @returns {Promise<Key>}
@@ -65,14 +71,15 @@ async function parseListedKey(text) {
 }
 
 /**
- * The text of a verifier key.
+ * Formats a ledger's public key as `name+key_id+base64`.
  *
  * @param {Key} key
  */
 export const keyText = ({ name, id, bytes }) => `${name}+${id}+${btoa(String.fromCharCode(1, ...bytes))}`;
 
 /**
- * The parts of a key of any type. `typed` is the type's byte, and then the public key.
+ * Splits a signed-note key of any type into its fields, without validating the key itself. `typed` is the type byte
+ * followed by the public key.
  *
  * @param {string} text
  */
@@ -84,10 +91,10 @@ export function splitNoteKey(text) {
 }
 
 /**
- * An Ed25519 key with any name.
+ * Parses an Ed25519 signed-note key with any name. Rejects a wrong key id, and a non-canonical or small-order point.
  *
  * @param {string} text
- * @param {number} type 1 for a log, 4 for a witness
+ * @param {number} type the expected type byte: 1 for a log, 4 for a witness
  * @returns {Promise<Key>}
  */
 export async function parseNoteKey(text, type) {
@@ -109,7 +116,8 @@ function mustBeOrigin(text, what) {
 }
 
 /**
- * Parses the verifier keys of some signers: a list of texts for each. A signer may have keys of several ledgers.
+ * Parses the public keys of signers, given as one list of key strings for each signer. A signer may have keys of
+ * several ledgers.
  *
  * @param {string[][]} lists
  * @returns {Promise<Key[][]>}
@@ -128,7 +136,8 @@ export async function parseSigners(lists) {
 }
 
 /**
- * The same signers for evidence about the past, where a retired key counts up to its end. Otherwise only current keys count.
+ * Returns a copy of the signers for checking evidence about the past, in which a retired key counts up to its last
+ * valid tree. By default, only current keys count.
  *
  * @param {Key[][]} signers
  * @param {RetiredKeys} retired
@@ -138,13 +147,16 @@ export const forThePast = (signers, retired) =>
   signers.map((keys) => keys.map((key) => (key.end ? { ...key, end: { ...key.end, retired } } : key)));
 
 /**
- * The last valid signature of each key, with its text. The receipts of a list mostly have the same checkpoint.
+ * Caches each key's last valid signature with the signed text, because the receipts of a list usually share one
+ * checkpoint.
  *
  * @type {WeakMap<Key, {text: string, signature: Uint8Array}>}
  */
 const lastSigned = new WeakMap();
 
 /**
+ * Returns whether `signature` is the key's valid Ed25519 signature of `text`. Throws if the runtime lacks Ed25519.
+ *
  * @param {Key} key
  * @param {string} text
  * @param {Uint8Array} signature
@@ -180,7 +192,7 @@ function parseSignature(line) {
 }
 
 /**
- * Parses a signed note. It checks no signature.
+ * Parses a checkpoint in signed-note format, without checking its signatures.
  *
  * @param {string} note
  */
@@ -206,7 +218,7 @@ export function parseCheckpoint(note) {
 }
 
 /**
- * The keys of the ledger that have signed. A wrong signature of one of them is refused.
+ * Returns the signers' keys that signed a checkpoint. Throws `Refused` if a signature by one of those keys is invalid.
  *
  * @param {Checkpoint} checkpoint
  * @param {Key[][]} signers
@@ -224,10 +236,11 @@ export async function signedKeys(checkpoint, signers) {
 }
 
 /**
- * Checks every signature of a known key, and that enough signers of the ledger have signed. Returns how many.
+ * Checks that at least `threshold` of the ledger's signers signed a checkpoint, and that every signature by a known key
+ * is valid. Returns the number of signers that count, or throws `Refused`.
  *
  * @param {Checkpoint} checkpoint
- * @param {Key[][]} everyone
+ * @param {Key[][]} everyone the signers of all ledgers
  * @param {number} threshold
  */
 export async function checkSignatures(checkpoint, everyone, threshold) {
@@ -256,7 +269,8 @@ export async function checkSignatures(checkpoint, everyone, threshold) {
 const idsOf = (/** @type {{id: string}[]} */ keys) => [...new Set(keys.map(({ id }) => id))].join(", ");
 
 /**
- * Says which signatures do not count, and why.
+ * Returns the end of an error message, which explains the signatures that do not count: those of retired, compromised
+ * or unknown keys.
  *
  * @param {Checkpoint} checkpoint
  * @param {Key[]} known
@@ -279,16 +293,22 @@ function causesOf({ origin, size, signatures }, known, signed, counted) {
 }
 
 /**
- * Checks a checkpoint that needs retired keys. One proof is enough: the smallest tree of the list is the beginning of the others.
+ * Checks a checkpoint that reaches the threshold only with retired keys: it must be a prefix of those keys' last valid
+ * trees. A consistency proof to the smallest such tree suffices, because that tree is a prefix of the others.
  *
  * @param {Checkpoint} checkpoint
- * @param {Key[]} keys those that have signed it before their ends
- * @param {boolean} needsStolen
+ * @param {Key[]} keys the keys whose signatures count: current ones, and retired ones that were still valid at the
+ *     checkpoint's size
+ * @param {boolean} needsStolen whether the threshold is reached only with a compromised key
  */
 async function checkRetired(checkpoint, keys, needsStolen) {
   const [end] = keys.flatMap((key) => key.end ?? []).sort((one, other) => one.size - other.size);
   const who = `retired key ${idsOf(keys.filter((key) => key.end))}`;
-  /** @param {string} reason */
+  /**
+   * Records why the checkpoint is unproved, or throws `Refused` if the caller does not accept unproved checkpoints.
+   *
+   * @param {string} reason
+   */
   const leaveOpen = (reason) => {
     must(end.retired?.unproved, reason);
     end.retired.unproved.add(reason);
@@ -317,14 +337,15 @@ async function checkRetired(checkpoint, keys, needsStolen) {
 }
 
 /**
- * The id of the ledger that a key name or an origin names.
+ * Returns the ledger id at the end of a key's name or a checkpoint's origin.
  *
  * @param {string} origin
  */
 export const ledgerOf = (origin) => origin.slice(-32);
 
 /**
- * The keys that have signed two histories of the same size. Other signatures do not matter, not even wrong ones.
+ * Returns the keys that equivocated by signing both checkpoints, if these have the same ledger and size but different
+ * roots. All other signatures are ignored, even invalid ones.
  *
  * @param {Checkpoint} one
  * @param {Checkpoint} other
@@ -360,14 +381,15 @@ export function parseGrowth(text) {
 }
 
 /**
- * Parses the output of `blockdb-cli prove-consistency --to KEY_LIST`, which may have several proofs.
+ * Parses the output of `blockdb-cli prove-consistency --to KEY_LIST`, which may contain several consistency proofs.
  *
  * @param {string} text
  */
 export const parseGrowths = (text) => text.split(/(?<=\]\})\s*(?=\{"old_size")/).map((json) => parseGrowth(json));
 
 /**
- * Checks that the ledger of one checkpoint is the beginning of that of another. It checks no signature.
+ * Checks a consistency proof, which shows that the ledger of `older` is a prefix of that of `newer`. Throws `Refused`
+ * if the proof fails. Signatures are not checked.
  *
  * @param {Checkpoint} older
  * @param {Checkpoint} newer

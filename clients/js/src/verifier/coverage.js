@@ -1,31 +1,48 @@
-// How far the evidence of one part goes.
+// Determines which blocks and times are covered by the proofs in one shard's part of an evidence file.
 
 /**
  * @typedef {object} Coverage
- * @property {"nothing" | "corrections" | "writes"} proves what its hashes show to be complete
- * @property {number} end the block after the last proved one; without a proof, after the period
- * @property {number} reach the time up to which the ledger has no block from `end` on; 0 if the part shows no time
- * @property {number} needed the last block on which the part relies
+ * @property {"nothing" | "corrections" | "writes"} proves what the part proves to be complete: all writes, only writes
+ *     to existing keys ("corrections"), or nothing
+ * @property {number} end the exclusive end height of the proved blocks or, without a proof, of the period
+ * @property {number} reach the time up to which the blocks before `end` are known to be the whole ledger, in
+ *     microseconds since the Unix epoch; 0 if the part shows no time
+ * @property {number} needed the height of the last block that the part's proofs depend on
  */
 
-/** The blocks that the checker has found in the checkpoint. */
+/**
+ * Collects the blocks that were proved while checking one part of an evidence file, and computes the part's `Coverage`.
+ */
 export class KnownBlocks {
-  /** @type {Map<number, number>} */
+  /**
+   * The proved block timestamps, by height.
+   *
+   * @type {Map<number, number>}
+   */
   #times = new Map();
   #needed = 0;
 
-  /** @param {{height: number, timestamp: number}} header */
+  /**
+   * Records a block's proved timestamp.
+   *
+   * @param {{height: number, timestamp: number}} header
+   */
   dated({ height, timestamp }) {
     this.#times.set(height, timestamp);
   }
 
-  /** @param {number} height */
+  /**
+   * Records that the part's proofs depend on a block.
+   *
+   * @param {number} height
+   */
   reliesOn(height) {
     this.#needed = Math.max(this.#needed, height);
   }
 
   /**
-   * Block times never go back, so the block at the end shows that nothing else was written before its time.
+   * Returns the coverage of the blocks before `end`. Block timestamps never decrease, so if the time of block `end` is
+   * known, the coverage reaches to just before that time.
    *
    * @param {Coverage["proves"]} proves
    * @param {number} end

@@ -1,4 +1,4 @@
-// What a checked evidence file shows of the records outside its answer.
+// Determines what a checked evidence file discloses about records outside its query result.
 
 import { hex } from "./bytes.js";
 import { rowsOf, storiesOf } from "./rows.js";
@@ -6,9 +6,10 @@ import { keysOutside } from "./search.js";
 
 /**
  * @typedef {object} Disclosures
- * @property {{key: Uint8Array, whole: boolean}[]} revealedKeys all keys of other records; of some only the beginning
- * @property {{key: Uint8Array, values: number}[]} revealedRecords those that have entries in the file, and how many of these
- *   have their values. Release 0.5.0 has added such records to its proofs
+ * @property {{key: Uint8Array, whole: boolean}[]} revealedKeys the disclosed keys of other records. If `whole` is
+ *     false, only a prefix of the key is disclosed
+ * @property {{key: Uint8Array, values: number}[]} revealedRecords the other records that have entries in the file, each
+ *     with the number of disclosed values. Release 0.5.0 includes such records in its proofs
  */
 
 /** @type {(parts: import("./evidence.js").Part[]) => Disclosures} */
@@ -16,7 +17,7 @@ export function disclosuresOf(parts) {
   const [{ question, key, oneKey }] = parts;
   const shown = parts.flatMap((part) => part.shown);
   if (!question) {
-    // Whole histories are not valid with an entry outside their selection.
+    // A file of whole histories is invalid if it has an entry of an unselected record, so it can disclose only keys.
     return { revealedKeys: keysOutside(shown, { keys: [key], arePrefixes: !oneKey }), revealedRecords: [] };
   }
   const records = storiesOf(parts).map(({ revisions }) => ({

@@ -1,4 +1,5 @@
-// Checks an evidence file with only the public keys, as docs/internals/proof-files.md specifies. It never parses or runs the file's HTML.
+// Checks an evidence file using only public keys, as docs/internals/proof-files.md specifies. The file's data consists
+// of JSON lines, grouped into one "part" for each shard. Its HTML is never parsed or run.
 
 import { checkBounds } from "./bounds.js";
 import { base64, equal, hex, numberAt, sha256 } from "./bytes.js";
@@ -25,11 +26,13 @@ import { selectionOf, verdictOf } from "./verdict.js";
 /**
  * @typedef {import("./checkpoint.js").Key} Key
  * @typedef {import("./receipt.js").Proved} Proved
- * @typedef {ReturnType<typeof parseBeginning>} Beginning
- * @typedef {Beginning & {signers: Key[][], threshold: number, blocks: KnownBlocks}} Context what the checks of one part share
+ * @typedef {ReturnType<typeof parseBeginning>} Beginning the parsed first line of a part
+ * @typedef {Beginning & {signers: Key[][], threshold: number, blocks: KnownBlocks}} Context the state that the checks
+ *     of one part share
  * @typedef {import("./kept.js").Kept} Kept
- * @typedef {Proved & {erasure: Proved | null}} Revision
- * @typedef {Awaited<ReturnType<typeof checkPart>>} Part
+ * @typedef {Proved & {erasure: Proved | null}} Revision a verified entry, with its entry in `_erasures` if the file has
+ *     that
+ * @typedef {Awaited<ReturnType<typeof checkPart>>} Part the checked data of one shard
  * @typedef {Awaited<ReturnType<typeof checkEvidenceData>>} Evidence
  */
 
@@ -37,7 +40,10 @@ const OPENING = '\x3cscript id="evidence" type="application/x-ndjson">\n';
 const CLOSING = "\x3c/script>";
 const SHARDS_MAX = 64;
 const TABLE_BYTES_MAX = 255;
-/** WebCrypto answers each call in a task of its own, so many receipts are checked at the same time. */
+/**
+ * The number of receipts that are checked concurrently. WebCrypto completes each call in a separate task, so sequential
+ * checks would be slow.
+ */
 const RECEIPTS_AT_ONCE = 200;
 
 const encode = (/** @type {string} */ text) => new TextEncoder().encode(text);
@@ -45,7 +51,8 @@ const fieldsOf = (/** @type {string} */ line) => new StrictJson(line).whole();
 const isLineOf = (/** @type {string} */ kind, line = "") => line.startsWith(`{"${kind}":`);
 
 /**
- * The first 16 bytes of the SHA-256 of a verifier key's text, in groups of four hex digits.
+ * Returns a public key's fingerprint: the first 16 bytes of the SHA-256 of the key's text, in groups of four hex
+ * digits.
  *
  * @param {string} key
  */
@@ -53,9 +60,13 @@ export async function fingerprintOf(key) {
   return hex((await sha256(encode(key))).subarray(0, 16)).replace(/....(?=.)/g, "$& ");
 }
 
-/** @param {string} line */
+/**
+ * Parses the first line of a part, which has the table, the query, the shard, the public keys and the checkpoint.
+ *
+ * @param {string} line
+ */
 function parseBeginning(line) {
-  // A newer format may have JSON that this parser refuses, so the version is read first.
+  // Read the version before parsing, because a newer format may have JSON that the strict parser rejects.
   if (Number(/^\{"evidence":([1-9]\d*),/.exec(line)?.[1]) > 4) {
     throw new Unreadable("the file has a newer format than this verifier knows");
   }
@@ -99,6 +110,9 @@ function parseBeginning(line) {
 }
 
 /**
+ * Checks one `record` line: the entry's receipt, that the entry belongs to this part, and the receipt of its erasure,
+ * if any.
+ *
  * @param {string} line
  * @param {Context} part
  * @returns {Promise<Revision>}
@@ -145,13 +159,15 @@ async function checkRevision(line, part) {
 }
 
 /**
- * The proofs of state must find exactly the revisions that have receipts. `shown` has their positions and separators.
+ * Checks the completeness of a part that has whole histories: its state proof, if any, must contain exactly the
+ * revisions that have receipts. Returns the coverage and, as `shown`, the search tree positions and separators that the
+ * proof discloses.
  *
  * @param {Context} context
- * @param {number} end
+ * @param {number} end the block count of the state that the histories describe
  * @param {Revision[]} revisions
- * @param {string[]} lines two for each page
- * @param {string[]} totals none, or the line of the totals at the end
+ * @param {string[]} lines two for each page of the state proof: the page, and its consistency proof
+ * @param {string[]} totals empty, or the line with the table's totals at `end`
  */
 async function checkHistories(context, end, revisions, lines, totals) {
   const { table, oneKey, key, blocks } = context;
@@ -178,13 +194,15 @@ async function checkHistories(context, end, revisions, lines, totals) {
   }
   must(pages.at(-1)?.next === null, "the last pages of the proof of state are missing");
   must(shown.size === 0, "the proof of state lacks an entry that has a receipt");
-  // The blocks after a root rest on the signers' confirmation, unless the totals show that they have no entry.
+  // Blocks after a page's root are only confirmed by the signers, not proved, unless the totals show that the table has
+  // no entries in them.
   const proved = Math.min(end, ...pages.map((page) => (page.rootEntries < entries ? page.rootBlocks : end)));
   return { coverage: blocks.coverage("writes", proved), shown: pages.flatMap((page) => page.shown) };
 }
 
 /**
- * Checks that the ledger continues an anchored checkpoint. Its cosignatures and its time stamp are not checked.
+ * Checks that the part's checkpoint `head` extends an anchored checkpoint. The anchored checkpoint's cosignatures and
+ * timestamp are not checked.
  *
  * @param {string} line
  * @param {import("./checkpoint.js").Checkpoint} head
@@ -205,9 +223,9 @@ async function checkAnchor(line, head) {
 }
 
 /**
- * Returns the key that has signed the lines before the seal.
+ * Checks a part's seal, which is a signature over all its preceding lines, and returns the key that signed.
  *
- * @param {string[]} lines a whole part
+ * @param {string[]} lines all lines of the part, ending with the seal
  * @param {import("./checkpoint.js").Checkpoint} head
  * @param {Key[][]} signers
  */
@@ -233,13 +251,19 @@ async function checkSeal(lines, head, signers) {
 }
 
 /**
- * @param {string[]} lines a whole part
+ * Checks one shard's part of an evidence file, and returns what the part proves.
+ *
+ * @param {string[]} lines all lines of the part
  * @param {Key[][]} signers
  * @param {number} threshold
  */
 async function checkPart(lines, signers, threshold) {
   let at = 1;
-  /** @param {string[]} kinds */
+  /**
+   * Consumes and returns the next lines, as long as their first field is one of `kinds`.
+   *
+   * @param {string[]} kinds
+   */
   const take = (...kinds) => {
     const from = at;
     while (kinds.some((kind) => isLineOf(kind, lines[at]))) {
@@ -306,7 +330,12 @@ async function checkPart(lines, signers, threshold) {
   };
 }
 
-/** @type {(signers: Key[][], onUnlinked: () => void) => Key[][]} The same keys, which report a missing proof to their end. */
+/**
+ * Returns a copy of the signers whose retired keys call `onUnlinked` if a checkpoint has no consistency proof to the
+ * key's last valid tree.
+ *
+ * @type {(signers: Key[][], onUnlinked: () => void) => Key[][]}
+ */
 const withUnlinked = (signers, onUnlinked) =>
   signers.map((keys) =>
     keys.map((key) =>
@@ -315,15 +344,16 @@ const withUnlinked = (signers, onUnlinked) =>
   );
 
 /**
- * Checks the data block of an evidence file. Returns what it proves, or throws Refused.
+ * Checks the data block of an evidence file. Returns what the data proves, including the verdict, or throws `Refused`.
  *
  * @param {string} data
- * @param {Key[][]} signers the result of parseSigners. All keys must belong to one database
- * @param {number} threshold how many of the signers must have signed the checkpoints. A seal has one signature
- * @param {Kept} [kept] the reader's own checkpoints, for the claim "Not rewritten"
+ * @param {Key[][]} signers the result of `parseSigners`. All keys must belong to one database
+ * @param {number} threshold how many of the signers must have signed the checkpoints. A seal needs only one signature
+ * @param {Kept} [kept] checkpoints that the reader obtained independently, for the claim "Not rewritten"
  */
 export async function checkEvidenceData(data, signers, threshold, kept = { checkpoints: [], proofs: [] }) {
-  // Otherwise whoever has the key could seal markup that leaves the data block.
+  // Allow only line feeds and printable ASCII without the less-than sign. Otherwise a holder of the private key could
+  // seal markup that escapes from the data block.
   must(!/[^\n -;=-~]/.test(data), "the data has a character that it must not have");
   let unlinked = false;
   const watched = withUnlinked(signers, () => {
@@ -386,21 +416,24 @@ export async function checkEvidenceData(data, signers, threshold, kept = { check
 }
 
 /**
- * The keys that the data names itself. A check with them finds damage, but no forgery.
+ * Returns the signers whose public keys are listed in an evidence file's own data. A check with these keys detects
+ * corruption, but not forgery.
  *
  * @param {string} data
  */
 export async function ownSigners(data) {
   const beginnings = data.split("\n").filter((line) => isLineOf("evidence", line));
-  // The verdict on a question says how many have signed its count, so there each key is a signer.
+  // For a query, treat each key as a separate signer, because the verdict reports how many signers signed the count of
+  // writes.
   return parseSigners(
     beginnings.map(parseBeginning).flatMap(({ question, keys }) => (question ? keys.map((key) => [key]) : [keys])),
   );
 }
 
 /**
- * Checks a whole evidence file. Returns what it proves, or throws Refused. The result's `page` is the hash of the HTML that was
- * sealed, and `foundPage` that of the HTML which the file has. If they differ, the file may show anything in a browser.
+ * Checks a whole evidence file. Returns what the file proves, or throws `Refused`. In the result, `page` is the hash of
+ * the HTML that was sealed, and `foundPage` is the hash of the file's actual HTML. The caller must compare them: if
+ * they differ, the file may display anything in a browser.
  *
  * @param {string} file
  * @param {Key[][]} signers

@@ -1,5 +1,5 @@
-// The filters of an evidence file, in the words of its verdict. Without them, the answer to a narrow question would read like
-// that to a wide one. docs/internals/verdict.md specifies the words, and the Java checker has the same.
+// Describes an evidence file's filters for its verdict. Otherwise the result of a narrow query would read like that of
+// a broad one. docs/internals/verdict.md specifies the wording, which the Java checker shares.
 
 import { base64, equal, hex } from "./bytes.js";
 import { count, plural } from "./headline.js";
@@ -12,15 +12,15 @@ import { KEY_FILTERS } from "./question.js";
 
 /**
  * @typedef {object} FilterText
- * @property {boolean} namesKinds whether the question asks for some kinds of change
- * @property {string} emptyResult the result of a diff or a log without rows. Only a question without filters gets "no change"
- * @property {(rows: {kind: string}[]) => string} beforeCounts what precedes the counts of a diff. These are net effects, which
- *   need not be of the kinds that the question asks for
- * @property {string} inHeadline what the headline ends with; empty without filters
- * @property {string} inClaim what the claim Complete begins with, such as "only deletions: "; empty without filters
+ * @property {boolean} namesKinds whether the query filters by kind of change
+ * @property {string} emptyResult the text for a diff or log without rows. Only a query without filters gets "no change"
+ * @property {(rows: {kind: string}[]) => string} beforeCounts returns the text that precedes a diff's counts. The
+ *     counts are net effects, which may be of other kinds than the query selects
+ * @property {string} inHeadline the suffix of the headline; empty without filters
+ * @property {string} inClaim the prefix of the claim Complete, such as "only deletions: "; empty without filters
  */
 
-/** Each kind of change as a noun. That of `changed` is not "change", which stands for all kinds. */
+/** The noun for each kind of change. The noun for `changed` is "update", because "change" covers all kinds. */
 const NOUNS = new Map([
   ["added", "addition"],
   ["changed", "update"],
@@ -31,7 +31,10 @@ const NOUNS = new Map([
 
 const CHARACTERS_MAX = 100;
 
-/** The maker of a file chooses its filters. They must not add a line or a check mark to the verdict. */
+/**
+ * Matches the characters to escape in a filter's value. The file's creator chooses the filters, and must not be able to
+ * inject a line break or a check mark into the verdict.
+ */
 const UNUSUAL = /[^ -~\p{L}\p{M}\p{N}\p{Sc}]/gu;
 
 /** @type {(character: string) => string} */
@@ -60,7 +63,12 @@ function filtersOf({ question, key, oneKey }) {
   }));
 }
 
-/** @type {(part: Part) => string[]} The nouns of the filter `kind`. Empty without that filter, or if it has an unknown kind. */
+/**
+ * Returns the nouns for the kinds in the query's `kind` filter. Returns none if there is no such filter, or it names an
+ * unknown kind.
+ *
+ * @type {(part: Part) => string[]}
+ */
 function nounsOf({ question }) {
   const names = new Set(question?.filters.find(([name]) => name === "kind")?.[1].split(","));
   const nouns = [...names].flatMap((name) => NOUNS.get(name) ?? []);

@@ -1,4 +1,4 @@
-// What an evidence file is about, and between which dates its evidence speaks.
+// Builds the headline of an evidence file's verdict: the table, the period that the evidence covers, and the result.
 
 import { KINDS } from "./question.js";
 import { rowsOf, storiesOf } from "./rows.js";
@@ -10,24 +10,46 @@ import { rowsOf, storiesOf } from "./rows.js";
  * @typedef {ReturnType<typeof datesOf>} Dates
  */
 
-/** @param {number} micros since the Unix epoch */
+/**
+ * Formats a time in UTC, truncated to the minute.
+ *
+ * @param {number} micros since the Unix epoch
+ */
 export const date = (micros) => new Date(Math.floor(micros / 1000)).toISOString().slice(0, 16).replace("T", " ");
 
 /** @type {(noun: string) => string} */
 export const plural = (noun) => `${noun.replace(/y$/, "ie")}s`;
 
-/** @type {(number: number, noun: string) => string} It has no separators, so that all checkers print the same. */
+/**
+ * Formats a count with its noun. There are no thousands separators, so that all checkers print the same text.
+ *
+ * @type {(number: number, noun: string) => string}
+ */
 export const count = (number, noun) => `${number} ${number === 1 ? noun : plural(noun)}`;
 
-/** @param {Moment} moment */
+/**
+ * Returns a bound's time if the bound is given only as a time, without heights.
+ *
+ * @param {Moment} moment
+ */
 const timeAlone = (moment) => (moment?.heights ? undefined : moment?.time);
 
-/** @type {(start: number | null, time: number) => boolean} Evidence that ends then says nothing. The time 0 is none. */
+/**
+ * Returns whether `time` is unknown (0) or precedes `start`. Evidence that ends at such a time covers none of the
+ * period.
+ *
+ * @type {(start: number | null, time: number) => boolean}
+ */
 const isBefore = (start, time) => time === 0 || time < (start ?? 0);
 
 /**
- * `reach` is the time that every ledger is shown to have reached, up to the question's end. An old copy `endsEarly`: before the
- * period's start, or before a time of the question.
+ * Computes the dates of an evidence file, in microseconds since the Unix epoch, as docs/internals/verdict.md specifies.
+ * - `from` is the start of the period, or null for the beginning of the ledger.
+ * - `reach` is the time that every ledger is shown to have reached, at most the end of the query's period.
+ * - `until` is the earlier of `reach` and the source's watermark.
+ * - `endsEarly` says that `reach` precedes the period's start or a time in the query, as in an old copy of the
+ *   database.
+ * - `breaks` lists the recording gaps.
  *
  * @param {Part[]} parts
  */
@@ -36,7 +58,8 @@ export function datesOf(parts) {
   const latest = (/** @type {"startTime" | "endTime"} */ ofBlock) =>
     Math.max(...parts.map(({ answer }) => answer?.[ofBlock] ?? 0));
   const loaded = question?.kind === "find" ? null : recording?.loaded || null;
-  // A moment may have blocks and a time. Writes are listed from the blocks on, and breaks from the time on.
+  // `from` may have both heights and a time. Writes are listed from the heights on, and recording gaps from the time
+  // on, so use the later of the two.
   const from = question?.from
     ? (timeAlone(question.from) ?? Math.max(question.from.time ?? 0, latest("startTime")))
     : loaded;
@@ -48,12 +71,16 @@ export function datesOf(parts) {
     until: Math.min(reach, reached),
     reach,
     endsEarly: reach < (timeAlone(question?.to ?? question?.from) ?? 0) || (!!recording && isBefore(from, reach)),
-    // A short lag is not listed, but it is a break too if it covers the whole period.
+    // A file does not list a short lag as a recording gap, but the lag counts as one if it covers the whole period.
     breaks: listed.length === 0 && isBefore(from, reached) ? [{ kind: "lag", from: reached, until: end }] : listed,
   };
 }
 
-/** @type {(parts: Part[], filters: FilterText) => string} */
+/**
+ * Summarises the file's result for the headline, such as "2 added, 1 deleted" or "3 records".
+ *
+ * @type {(parts: Part[], filters: FilterText) => string}
+ */
 function resultOf(parts, { emptyResult, beforeCounts }) {
   const [{ question }] = parts;
   if (!question || question.kind === "find") {
@@ -73,7 +100,11 @@ function periodOf({ question }, { from, until }) {
     : `${question?.from ? "from" : "from its initial load at"} ${date(from)} until ${date(until)}`;
 }
 
-/** @type {(parts: Part[], dates: Dates, filters: FilterText) => string} The headline without its mark. */
+/**
+ * Returns the verdict's headline without its leading mark, such as the check mark or "Signed:".
+ *
+ * @type {(parts: Part[], dates: Dates, filters: FilterText) => string}
+ */
 export function subjectOf(parts, dates, filters) {
   const [{ table }] = parts;
   const period = isBefore(dates.from, dates.until) ? "" : `, ${periodOf(parts[0], dates)} UTC`;

@@ -1,5 +1,6 @@
-// The verifier: it checks proofs with only the public keys, and uses no network. The client and the server's pages share it.
-// Evidence files and check.html join these modules at run time, so they use only named imports and exports.
+// The verifier checks proofs using only public keys, without network access. The client and the server's web pages
+// share it. For evidence files and check.html, a minimal bundler (SelfContainedPage.java) inlines these modules at run
+// time, so they must use only named imports and exports.
 
 /** @typedef {import("./evidence.js").Evidence} Evidence */
 

@@ -1,14 +1,19 @@
-// The JSON of proofs.
+// A strict parser and typed field accessors for the JSON of proofs.
 
 import { base64 } from "./bytes.js";
 import { must } from "./refused.js";
 
-/** The deepest lists of a proof are the paths of a receipt in a part of a bundle. */
+/**
+ * The maximum nesting depth. The deepest lists in any proof are the Merkle paths of a receipt inside a bundle's part.
+ */
 const DEPTH_MAX = 5;
 
 const WHITE_SPACE = new Set(" \t\r\n");
 
-/** Parses a JSON object strictly: JSON.parse accepts doubled fields, other forms of numbers, and lone surrogates. */
+/**
+ * A strict parser for the JSON objects of proofs. Unlike `JSON.parse`, it rejects duplicate fields, lone surrogates,
+ * and numbers other than plain non-negative integers.
+ */
 export class StrictJson {
   /** @param {string} text */
   constructor(text) {
@@ -17,7 +22,8 @@ export class StrictJson {
   }
 
   /**
-   * Consumes what a sticky expression matches here, after white space; null if it does not match.
+   * Skips white space, then consumes and returns the match of a sticky regular expression. Returns null if there is no
+   * match.
    *
    * @param {RegExp} expression
    */
@@ -35,8 +41,10 @@ export class StrictJson {
   }
 
   /**
+   * Consumes and returns a required match, or throws `Refused`.
+   *
    * @param {RegExp} expression
-   * @param {string} what
+   * @param {string} what describes the expected token in the error message
    */
   need(expression, what) {
     const taken = this.take(expression);
@@ -46,7 +54,7 @@ export class StrictJson {
 
   /** @returns {string} */
   string() {
-    const plain = this.take(/"[\w+/=]*"/y); // Most strings are names or base64.
+    const plain = this.take(/"[\w+/=]*"/y); // Fast path: most strings are field names or base64.
     if (plain !== null) {
       return plain.slice(1, -1);
     }
@@ -121,7 +129,11 @@ export class StrictJson {
     return fields;
   }
 
-  /** @returns {Map<string, unknown>} the object that is the whole text */
+  /**
+   * Parses the whole text as one object.
+   *
+   * @returns {Map<string, unknown>}
+   */
   whole() {
     const fields = this.object(1);
     this.need(/$/y, "the end");
@@ -130,8 +142,10 @@ export class StrictJson {
 }
 
 /**
+ * Decodes a field that must be a list of 32-byte hashes in base64.
+ *
  * @param {Map<string, unknown>} fields
- * @param {string} name a field with a list of hashes
+ * @param {string} name
  * @returns {Uint8Array[]}
  */
 export function hashesOf(fields, name) {
@@ -146,8 +160,10 @@ export function hashesOf(fields, name) {
 }
 
 /**
+ * Returns a field that must be a safe integer.
+ *
  * @param {Map<string, unknown>} fields
- * @param {string} name a field with a number
+ * @param {string} name
  */
 export function numberOf(fields, name) {
   const number = fields.get(name);
@@ -166,6 +182,8 @@ export function stringOf(fields, name) {
 }
 
 /**
+ * Throws `Refused` unless `fields` is an object with exactly the given field names, in that order.
+ *
  * @param {unknown} fields
  * @param {string[]} names
  * @returns {asserts fields is Map<string, unknown>}
@@ -177,7 +195,11 @@ export function mustHave(fields, names) {
   );
 }
 
-/** @type {(line: string, ...names: string[]) => Map<string, unknown>} Parses an object with exactly these fields. */
+/**
+ * Parses a JSON object that must have exactly the given fields, in that order.
+ *
+ * @type {(line: string, ...names: string[]) => Map<string, unknown>}
+ */
 export function lineWith(line, ...names) {
   const fields = new StrictJson(line).whole();
   mustHave(fields, names);

@@ -1,4 +1,5 @@
-// Compares the checkpoints of a file with those that its reader has got from elsewhere.
+// Compares a proof file's checkpoints with "kept" checkpoints, which the reader obtained independently. This detects a
+// rewritten history.
 
 import { checkSignatures } from "./checkpoint.js";
 import { must, Refused, Unreadable } from "./refused.js";
@@ -7,15 +8,17 @@ import { growsInto } from "./tree.js";
 /**
  * @typedef {import("./checkpoint.js").Checkpoint} Checkpoint
  * @typedef {object} Kept
- * @property {Checkpoint[]} checkpoints
- * @property {ReturnType<typeof import("./checkpoint.js").parseGrowths>} proofs link them to the file's, if the sizes differ
+ * @property {Checkpoint[]} checkpoints the reader's own checkpoints
+ * @property {ReturnType<typeof import("./checkpoint.js").parseGrowths>} proofs consistency proofs between those
+ *     checkpoints and the file's, needed where the sizes differ
  */
 
 /**
- * Returns, for each head, how many of its blocks agree with a kept checkpoint. Throws Refused if one belongs to another ledger or history,
- * and Unreadable if its consistency proof is missing.
+ * Returns, for each of a file's checkpoints, how many of its blocks are confirmed by one of the reader's checkpoints.
+ * Throws `Refused` if a reader's checkpoint belongs to another ledger or history, and `Unreadable` if its consistency
+ * proof is missing.
  *
- * @param {Checkpoint[]} heads checked, and one for each ledger
+ * @param {Checkpoint[]} heads the file's checkpoints, already verified, one for each ledger
  * @param {Kept} kept
  * @param {import("./checkpoint.js").Key[][]} signers
  * @param {number} threshold
@@ -31,7 +34,8 @@ export async function compareKept(heads, { checkpoints, proofs }, signers, thres
       `your checkpoint belongs to another ledger, ${checkpoint.origin}. Give only those of ${heads.map(({ origin }) => origin).join(", ")}`,
     );
     const isOlder = checkpoint.size <= heads[at].size;
-    // The file's own checkpoint vouches for an older one, whoever has signed that.
+    // Accept retired keys on an older checkpoint, because it must also prove to be a prefix of the file's valid
+    // checkpoint.
     await checkSignatures(checkpoint, isOlder ? withoutEnds : signers, threshold).catch((problem) => {
       throw problem instanceof Refused ? new Refused(`${yours}: ${problem.message}`) : problem;
     });

@@ -1,4 +1,4 @@
-// The layout of the shards: which ledgers a database has, and which of them must prove a key.
+// The shard layout: which ledgers a database has, and which of them holds a given key.
 
 import { equal, sha256, utf8 } from "./bytes.js";
 import { ledgerOf, parseKey } from "./checkpoint.js";
@@ -11,7 +11,8 @@ const SHARDS_MAX = 64;
 const SLOTS = 1024;
 
 /**
- * The first key of each shard, as the receipt of the layout shows them. It does not check the receipt.
+ * Parses the shard layout in a receipt's value, and returns the first public key of each shard. The receipt itself is
+ * not checked.
  *
  * @param {import("./receipt.js").Receipt} receipt
  */
@@ -29,11 +30,11 @@ export async function parseLayout({ table, key, value }) {
 }
 
 /**
- * The shard that holds a key of a client's table.
+ * Returns the index of the shard that holds a key, by hash partitioning. The table must not be a system table.
  *
  * @param {string} table
  * @param {Uint8Array} key
- * @param {number} shards how many there are
+ * @param {number} shards the number of shards
  */
 export async function shardOf(table, key, shards) {
   const [high, low] = await sha256(new TextEncoder().encode(table), [0], key);

@@ -1,4 +1,5 @@
-// Checks the lines that an evidence file has only if it answers a question. docs/internals/evidence-questions.md specifies them.
+// Checks the lines that are specific to an evidence file with a query (a "question"), as
+// docs/internals/evidence-questions.md specifies. A "part" is the file's data for one shard.
 
 import { base64, bytesOf, equal, hex, numberAt, sha256, utf8 } from "./bytes.js";
 import { checkGrowth, checkSignatures, parseCheckpoint, parseGrowth, signedKeys } from "./checkpoint.js";
@@ -13,25 +14,27 @@ import { checkPage, isPresent, parsePage, rootIn } from "./state.js";
  * @typedef {import("./receipt.js").Proved} Proved
  * @typedef {import("./state.js").ProvedPage} ProvedPage
  * @typedef {ReturnType<typeof parseQuestion>} Question
- * @typedef {import("./evidence.js").Context & {question: Question, revisions: Revision[]}} Context with checked receipts
- * @typedef {{start: number, end: number}} Period the blocks from `start` to before `end`
- * @typedef {Revision & {previous?: Revision}} Write an entry of the period, and the entry of its key before it
+ * @typedef {import("./evidence.js").Context & {question: Question, revisions: Revision[]}} Context a part's query and
+ *     its verified entries
+ * @typedef {{start: number, end: number}} Period the blocks from `start` (inclusive) to `end` (exclusive)
+ * @typedef {Revision & {previous?: Revision}} Write an entry within the period, with the previous entry of its key
  */
 
 /**
- * What two roots or two totals say.
+ * What the ledger's two roots or two totals of a table, from before and after a period, prove about the period's
+ * writes.
  *
  * @typedef {object} Tally
  * @property {import("./coverage.js").Coverage["proves"]} proves
- * @property {number} atLeast the period has so many writes, or more
- * @property {number} blocks the second one is about so many blocks
- * @property {number} entries the table had so many entries in those
+ * @property {number} atLeast a lower bound for the number of writes in the period
+ * @property {number} blocks the block count that the second root or totals cover
+ * @property {number} entries the table's entry count in those blocks
  */
 
 /** @type {import("../types.js").ChangeKind[]} */
 export const KINDS = ["added", "changed", "deleted", "expired", "erased"];
 
-/** The filters whose texts are keys in base64. */
+/** The filters whose values are record keys in base64. */
 export const KEY_FILTERS = ["key", "prefix", "from_key", "to_key"];
 
 const NUMBER = "(?:0|[1-9][0-9]{0,15})";
@@ -40,7 +43,11 @@ const TOTALS = new RegExp(
 );
 const MOMENT = new RegExp(`^(${NUMBER}(?:\\.${NUMBER}){0,63})?(?:@(${NUMBER}))?$`);
 
-/** @type {(fields: Map<string, unknown>, name: string) => {text: string, heights?: number[], time?: number} | null} */
+/**
+ * Parses a bound of the query: heights ("12.40"), a time in microseconds ("@1795276496125697"), both, or null.
+ *
+ * @type {(fields: Map<string, unknown>, name: string) => {text: string, heights?: number[], time?: number} | null}
+ */
 function parseMoment(fields, name) {
   if (fields.get(name) === null) {
     return null;
@@ -50,7 +57,11 @@ function parseMoment(fields, name) {
   return { text, heights: cut?.split(".").map(Number), time: time ? Number(time) : undefined };
 }
 
-/** @param {Map<string, unknown>} fields of the first line */
+/**
+ * Parses the query of an evidence file.
+ *
+ * @param {Map<string, unknown>} fields the first line of a part
+ */
 export function parseQuestion(fields) {
   const [kind, filters] = [stringOf(fields, "kind"), fields.get("filters") ?? new Map()];
   const [from, to] = ["from", "to"].map((name) => parseMoment(fields, name));
@@ -72,7 +83,8 @@ export function parseQuestion(fields) {
 }
 
 /**
- * The kinds of change that the checker itself selects. From version 4 on, it does so if they are the only filter.
+ * Returns the kinds of change in the query's filter, if the checker evaluates that filter itself, and otherwise
+ * undefined. The checker does so for a diff or log from format version 4 on, if `kind` is the only filter.
  *
  * @param {{version: number, question: Question}} part
  */
@@ -85,10 +97,20 @@ export function kindsOf({ version, question: { kind, filters } }) {
 const kindOf = ({ deleted, previous, header }) =>
   deleted ? "deleted" : previous && isPresent(previous, header.timestamp) ? "changed" : "added";
 
-/** @type {(period: Period, entry: Proved | null) => boolean} */
+/**
+ * Returns whether an entry's block lies within a period; false for null.
+ *
+ * @type {(period: Period, entry: Proved | null) => boolean}
+ */
 export const isWithin = ({ start, end }, entry) => !!entry && start <= entry.header.height && entry.header.height < end;
 
-/** @type {(context: Context, period: Period) => Map<string, Revision[]>} Returns them by their keys, as binary strings. */
+/**
+ * Groups a part's entries by key, as a binary string, and rejects entries that the query result does not need. A `find`
+ * has one put for each key. Otherwise a key's entry that was superseded before the period must have been erased within
+ * it.
+ *
+ * @type {(context: Context, period: Period) => Map<string, Revision[]>}
+ */
 function checkEntries({ question, revisions }, period) {
   /** @type {Map<string, Revision[]>} */
   const records = new Map();
@@ -107,7 +129,12 @@ function checkEntries({ question, revisions }, period) {
   return records;
 }
 
-/** @type {(context: Context, period: Period, line: string, writes: Write[]) => Set<number>} */
+/**
+ * Checks the `listed` line of a filtered log, and returns its sequences: the writes and erasures that match the
+ * filters.
+ *
+ * @type {(context: Context, period: Period, line: string, writes: Write[]) => Set<number>}
+ */
 function checkListed(context, period, line, writes) {
   const listed = lineWith(line, "listed").get("listed");
   const entries = context.revisions
@@ -127,7 +154,8 @@ function checkListed(context, period, line, writes) {
 }
 
 /**
- * Returns the number of writes, and how many signers have counted them: 0 if they are too few. A stolen key does not count.
+ * Checks the signed count of the table's writes in the period against the `shown` writes in the file. Returns the count
+ * and the number of its signers, which is 0 if they miss the threshold. Compromised keys do not count.
  *
  * @type {(context: Context, period: Period, line: string, shown: number) => Promise<{writes: number, signed: number}>}
  */
@@ -152,7 +180,12 @@ async function checkCount({ table, head, question, signers, threshold }, { start
   return { writes, signed };
 }
 
-/** @type {(context: import("./evidence.js").Context, line: string, name: string) => Promise<[Proved | null, Proved]>} Null is the empty ledger. */
+/**
+ * Checks the two receipts of a `roots` or `totals` line, and returns their entries. The first may be null, which stands
+ * for the empty table at the beginning of the ledger.
+ *
+ * @type {(context: import("./evidence.js").Context, line: string, name: string) => Promise<[Proved | null, Proved]>}
+ */
 async function twoEntries({ head, signers, threshold, blocks }, line, name) {
   const receipts = lineWith(line, name).get(name);
   must(Array.isArray(receipts) && receipts.length === 2, `${name} is not a list of two`);
@@ -165,7 +198,12 @@ async function twoEntries({ head, signers, threshold, blocks }, line, name) {
   return [receipts[0] === null ? null : await entryOf(receipts[0]), await entryOf(receipts[1])];
 }
 
-/** @type {(context: Context, period: Period, line: string, writes: Write[]) => Promise<Tally>} */
+/**
+ * Checks the `roots` line. The two roots prove the part complete if the table gained exactly the part's writes between
+ * them.
+ *
+ * @type {(context: Context, period: Period, line: string, writes: Write[]) => Promise<Tally>}
+ */
 async function checkRoots(context, { start, end }, line, writes) {
   const { table, shard, shards } = context;
   const [first, last] = (await twoEntries(context, line, "roots")).map((entry) => {
@@ -183,7 +221,11 @@ async function checkRoots(context, { start, end }, line, writes) {
   };
 }
 
-/** @type {(entry: Proved, context: import("./evidence.js").Context) => {blocks: number, entries: number, keys: number}} */
+/**
+ * Parses a verified entry of `_totals`: the table's numbers of entries and distinct keys after `blocks` blocks.
+ *
+ * @type {(entry: Proved, context: import("./evidence.js").Context) => {blocks: number, entries: number, keys: number}}
+ */
 function totalsIn({ table: home, key, value }, { table, shard, shards }) {
   must(
     home === "_totals" && equal(key.subarray(0, -8), new TextEncoder().encode(`${table}\0`)) && value,
@@ -199,6 +241,8 @@ function totalsIn({ table: home, key, value }, { table, shard, shards }) {
 }
 
 /**
+ * Checks the `totals` line, and returns the table's totals at the start and at the end of the period.
+ *
  * @param {import("./evidence.js").Context} context
  * @param {Period} period
  * @param {string} line
@@ -212,7 +256,9 @@ export async function totalsAround(context, { start, end }, line) {
 }
 
 /**
- * Each write brings a new key, or is a correction. So a part with all corrections need not show the new records.
+ * Determines from the `totals` line whether the part is complete. Each write either adds a new key or is a "correction"
+ * of an existing key, so the totals give the number of each. A query that excludes additions is therefore complete once
+ * the part has all corrections.
  *
  * @type {(context: Context, period: Period, line: string, writes: Write[]) => Promise<Tally>}
  */
@@ -227,10 +273,10 @@ async function checkTotals(context, period, line, writes) {
 }
 
 /**
- * Checks one page of a proof of state in a part.
+ * Checks one page of a state proof in an evidence file, and that the page's checkpoint is consistent with the part's.
  *
  * @param {import("./evidence.js").Context} context
- * @param {string[]} lines the page, and the proof that links its checkpoint to that of the part
+ * @param {string[]} lines the page, and the consistency proof between the two checkpoints
  * @param {import("./state.js").Question} asked
  * @param {ProvedPage} [previous]
  */
@@ -245,9 +291,11 @@ export async function checkLinkedPage(context, [line, growth = ""], asked, previ
 }
 
 /**
- * Checks that each record's entries are its newest ones at the bounds of the period.
+ * Checks the state proofs at the bounds of the period. For each record, the latest entry that the file has before a
+ * bound must be the one that the state proof finds.
  *
- * @type {(context: Context, period: Period, records: Map<string, Revision[]>, lines: string[]) => Promise<ProvedPage[]>}
+ * @type {(context: Context, period: Period, records: Map<string, Revision[]>, lines: string[]) =>
+ *     Promise<ProvedPage[]>}
  */
 async function checkStates(context, { start, end }, records, lines) {
   const { table, question } = context;
@@ -272,20 +320,27 @@ async function checkStates(context, { start, end }, records, lines) {
   return pages;
 }
 
-/** @type {(context: Context, period: Period, tally: Tally, pages: ProvedPage[], listsAll: boolean) => boolean} */
+/**
+ * Returns whether the roots or totals, together with the state proofs, prove the query result complete.
+ * docs/internals/verdict.md lists the conditions under "What a part proves".
+ *
+ * @type {(context: Context, period: Period, tally: Tally, pages: ProvedPage[], listsAll: boolean) => boolean}
+ */
 function provesAnswer({ version, question }, { start, end }, { proves, blocks, entries }, pages, listsAll) {
-  // A proof of the writes says nothing about an answer that has only erasures and expiries.
+  // Proving all writes says nothing about a query that selects only erasures and expiries.
   const asksForWrites = !!kindsOf({ version, question })?.some((kind) => kind !== "erased" && kind !== "expired");
   const knowsRows = question.filters.length === 0 || (version < 4 ? listsAll : asksForWrites);
-  // An idle table gets no new root. Its old one fits, but says nothing about later blocks.
+  // An idle table gets no new root. Its old root matches the writes, but says nothing about later blocks.
   const reaches = blocks >= end || (!question.to && blocks > start);
-  // Otherwise a page rests on the signers' word that the table has not changed since its root.
+  // Each state proof needs a recent enough root. Otherwise only the signers assert that the table is unchanged since
+  // that root.
   const haveRoots = pages.every((page) => page.rootBlocks >= page.at || page.rootEntries >= entries);
   return proves !== "nothing" && knowsRows && reaches && haveRoots;
 }
 
 /**
- * Checks one ledger's answer to the question.
+ * Checks one shard's query result: its entries, signed count, roots or totals, and state proofs. Returns the period
+ * with what those prove.
  *
  * @param {Context} context
  * @param {import("./bounds.js").Bounds} period
@@ -315,10 +370,10 @@ export async function checkAnswer(context, period, lines) {
     must(!count || tally.atLeast <= count.writes, `${shown}, but the signers count ${count?.writes}`);
     must(filters.length > 0 || tally.atLeast <= writes.length, `${shown}, but the file has ${writes.length}`);
   }
-  // Without the states, a file with an older value as "before" would be proved.
+  // Roots or totals require state proofs too. Otherwise a file could pass off an outdated value as a record's "before".
   const pages = tally || lines.states.length > 0 ? await checkStates(context, period, records, lines.states) : [];
   const selected = writes.filter(({ sequence }) => listed?.has(sequence) ?? true).length;
-  // One member can add a false root or false totals. A reader who asks for more signers needs their count too.
+  // A single member can write a false root or false totals, so a threshold above 1 also requires the signed count.
   const isVouched = context.threshold === 1 || !!count?.signed;
   const coverage =
     tally && isVouched && provesAnswer(context, period, tally, pages, selected === writes.length)

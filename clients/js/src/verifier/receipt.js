@@ -1,4 +1,5 @@
-// Checks a receipt with only the public keys, as docs/internals/LEDGER.md specifies. The entry point is checkReceipt.
+// Checks a receipt (an inclusion proof for one entry) using only public keys, as docs/internals/LEDGER.md specifies.
+// The entry point is checkReceipt.
 
 import { base64, EMPTY_HASH, equal, hex, mustBePlain, numberAt, sha256, utf8 } from "./bytes.js";
 import { checkSignatures, parseCheckpoint } from "./checkpoint.js";
@@ -29,7 +30,11 @@ const FIELDS = [
   "checkpoint",
 ];
 
-/** @param {Uint8Array} bytes */
+/**
+ * Parses and validates a 112-byte block header.
+ *
+ * @param {Uint8Array} bytes
+ */
 export function parseHeader(bytes) {
   must(bytes.length === 112 && hex(bytes.subarray(0, 3)) === "424442", "the header is not that of a block");
   must(bytes[3] === 1, `the block has version ${bytes[3]}, which this verifier does not know`);
@@ -54,7 +59,12 @@ export function parseHeader(bytes) {
   return header;
 }
 
-/** @param {Uint8Array} bytes */
+/**
+ * Parses and validates an entry's Merkle leaf data, which has the value's digest but not the value. In the result,
+ * `joined` means that the next entry belongs to the same batch.
+ *
+ * @param {Uint8Array} bytes
+ */
 export function parseEntry(bytes) {
   must(bytes.length >= 56 && bytes[0] === 1, "the entry has a version that this verifier does not know");
   const [, kind, saltLength, flags] = bytes;
@@ -89,7 +99,7 @@ export function parseEntry(bytes) {
 }
 
 /**
- * Checks a value against its entry. A value may be withheld together with its salt.
+ * Checks a value and its salt against the entry's digest, or throws `Refused`. Both are null if the value is withheld.
  *
  * @param {Entry} entry
  * @param {Uint8Array | null} value
@@ -108,7 +118,11 @@ export async function mustBeValueOf(entry, value, salt) {
   }
 }
 
-/** @param {Map<string, unknown>} fields the JSON object of a receipt */
+/**
+ * Decodes the fields of a receipt, without verifying the receipt.
+ *
+ * @param {Map<string, unknown>} fields the JSON object of a receipt
+ */
 export function receiptOf(fields) {
   const missing = FIELDS.filter((name) => !fields.has(name));
   must(missing.length === 0, `it is not a whole receipt: it lacks ${missing.join(", ")}`);
@@ -135,7 +149,8 @@ export function receiptOf(fields) {
 }
 
 /**
- * Parses a receipt of an evidence file, which must have the file's checkpoint.
+ * Parses a receipt inside an evidence file. The receipt's checkpoint must be exactly `head`, the checkpoint of its
+ * shard's data.
  *
  * @param {import("./checkpoint.js").Checkpoint} head
  * @param {unknown} object
@@ -148,7 +163,7 @@ export function receiptUnder(head, object) {
 }
 
 /**
- * Parses a receipt, or throws Unreadable. It proves nothing.
+ * Parses a receipt without verifying it, or throws `Unreadable`.
  *
  * @param {string} text
  */
@@ -157,10 +172,10 @@ export function parseReceipt(text) {
 }
 
 /**
- * Checks a receipt. Returns what it proves, or throws Refused.
+ * Checks a receipt. Returns the entry that it proves, or throws `Refused`.
  *
- * @param {string} text the receipt
- * @param {Key[][]} signers the result of parseSigners
+ * @param {string} text the receipt's JSON
+ * @param {Key[][]} signers the result of `parseSigners`
  * @param {number} threshold how many of the signers must have signed
  */
 export async function checkReceipt(text, signers, threshold) {
@@ -168,7 +183,8 @@ export async function checkReceipt(text, signers, threshold) {
 }
 
 /**
- * Like checkReceipt, for a receipt that is parsed.
+ * Checks a parsed receipt: the checkpoint's signatures, the value, and the Merkle paths from the entry to its block and
+ * from the block to the checkpoint. Returns the proved entry, or throws `Refused`.
  *
  * @param {Receipt} receipt
  * @param {Key[][]} signers

@@ -1,16 +1,25 @@
-// The line of an evidence file that says how the changes of its period have reached the ledger. Only the seal vouches for it.
+// Parses the `source` line of an evidence file, which says how changes reached the ledger, and lists the recording
+// gaps. The line is not proved: only the file's seal signs it.
 
 import { lineWith, mustHave, numberOf, stringOf } from "./json.js";
 import { must } from "./refused.js";
 
-/** @type {Record<string, string>} How the verdict names each source. */
+/**
+ * The verdict's wording for each source of changes.
+ *
+ * @type {Record<string, string>}
+ */
 export const SOURCES = {
   direct: "",
   postgresql: "from PostgreSQL, ",
   outbox: "from an outbox, which has only the changes that the application reported, ",
 };
 
-/** @type {Record<string, string>} The cause of each kind of break. */
+/**
+ * The verdict's wording for each kind of recording gap.
+ *
+ * @type {Record<string, string>}
+ */
 export const CAUSES = {
   load: "the initial load was not complete",
   gap: "the log of the source has a gap",
@@ -24,14 +33,23 @@ export const CAUSES = {
   unauthenticated: "writes needed no authentication",
 };
 
-/** @type {(fields: Map<string, unknown>, name: string, known: object) => string} */
+/**
+ * Returns a string field whose value must be a property name of `known`.
+ *
+ * @type {(fields: Map<string, unknown>, name: string, known: object) => string}
+ */
 function wordOf(fields, name, known) {
   const word = stringOf(fields, name);
   must(Object.hasOwn(known, word), `${name} must be one of ${Object.keys(known).join(", ")}, but is ${word}`);
   return word;
 }
 
-/** @param {string} line A time is 0 if there is none. */
+/**
+ * Parses the `source` line. `loaded` is the end of the initial load, `reached` is the watermark, and `breaks` are the
+ * recording gaps. Times are microseconds since the Unix epoch, and 0 means none.
+ *
+ * @param {string} line
+ */
 export function parseRecording(line) {
   const fields = lineWith(line, "source", "loaded", "reached", "breaks");
   const [source, reached, spans] = [

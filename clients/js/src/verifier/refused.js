@@ -1,12 +1,14 @@
-// How the verifier says no.
+// The verifier's errors and assertions.
 
-/** A check failed. The message says which. */
+/** The verifier rejected a proof. The message names the check that failed. */
 export class Refused extends Error {}
 
-/** The input cannot be read, so nothing was checked. It is neither proved nor disproved. */
+/** The verifier could not read its input, so the input is neither proved nor disproved. */
 export class Unreadable extends Refused {}
 
 /**
+ * Throws `Refused` with the message `why` unless the condition holds.
+ *
  * @param {unknown} condition
  * @param {string} why
  * @returns {asserts condition}
@@ -18,7 +20,7 @@ export function must(condition, why) {
 }
 
 /**
- * Runs a parser. What it refuses is unreadable.
+ * Runs a parser, and converts its `Refused` into `Unreadable`.
  *
  * @template T
  * @param {() => T} parse

@@ -1,4 +1,4 @@
-// The rows of the answer in an evidence file. They are derived from its checked entries.
+// Derives the rows of an evidence file's query result from the file's verified entries.
 
 import { Timeline } from "../timeline.js";
 import { hex } from "./bytes.js";
@@ -8,16 +8,22 @@ import { isWithin, kindsOf } from "./question.js";
  * @typedef {import("./evidence.js").Part} Part
  * @typedef {import("./evidence.js").Revision} Revision
  * @typedef {import("./question.js").Question} Question
- * @typedef {{part: Part, revisions: Revision[]}} Story
- * @typedef {{kind: string, timestamp: number, author: string, entry: Revision, replaced?: Revision}} Step
- * @typedef {{part: Part, key: Uint8Array, kind: string, steps: Step[], before?: Revision, after?: Revision}} Row
+ * @typedef {{part: Part, revisions: Revision[]}} Story all revisions of one record in the file, oldest first
+ * @typedef {{kind: string, timestamp: number, author: string, entry: Revision, replaced?: Revision}} Step one event of
+ *     a record: a write, an expiry or an erasure
+ * @typedef {{part: Part, key: Uint8Array, kind: string, steps: Step[], before?: Revision, after?: Revision}} Row one
+ *     row of a diff or log, with the record's revisions before and after
  */
 
-/** @param {Revision} revision */
+/**
+ * Returns whether a revision is a put that has neither its value nor a proved erasure.
+ *
+ * @param {Revision} revision
+ */
 export const isWithheld = ({ deleted, value, erasure }) => !deleted && !value && !erasure;
 
 /**
- * The revisions of each record, in the order of the keys.
+ * Groups the file's revisions by record, in key order.
  *
  * @param {Part[]} parts
  */
@@ -37,10 +43,20 @@ export function storiesOf(parts) {
 
 export const isPut = (/** @type {Step} */ { kind }) => kind === "added" || kind === "changed";
 
-/** @param {Step} step An expiry has no entry of its own. */
+/**
+ * Returns the ledger entry that caused an event: the write or the erasure. Returns null for an expiry, which has no
+ * entry.
+ *
+ * @param {Step} step
+ */
 export const causeOf = ({ kind, entry }) => (kind === "erased" ? entry.erasure : kind === "expired" ? null : entry);
 
-/** @type {(story: Story, startTime: number, endTime: number) => Row} The times decide what has expired. */
+/**
+ * Derives one record's net change and events in the period. The two times, in microseconds since the Unix epoch,
+ * determine only what has expired.
+ *
+ * @type {(story: Story, startTime: number, endTime: number) => Row}
+ */
 function changeOf({ part, revisions }, startTime, endTime) {
   const period = /** @type {NonNullable<Part["answer"]>} */ (part.answer);
   /** @type {Timeline<Revision>} */
@@ -62,7 +78,11 @@ function changeOf({ part, revisions }, startTime, endTime) {
   return { part, key, kind, before, after, steps: steps.sort((one, other) => one.timestamp - other.timestamp) };
 }
 
-/** @type {(parts: Part[], question: Question) => Row[]} One for each record, as in a diff. */
+/**
+ * Returns the rows of a diff: one for each record that has a matching event in the period.
+ *
+ * @type {(parts: Part[], question: Question) => Row[]}
+ */
 function changesOf(parts, question) {
   const [{ from, to }, { made, version }] = [question, parts[0]];
   const kinds = kindsOf({ version, question });
@@ -74,7 +94,11 @@ function changesOf(parts, question) {
     .filter(({ steps }) => steps.some(({ kind }) => kinds?.includes(kind) ?? true));
 }
 
-/** @type {(stories: Story[]) => Row[]} One for each write and erasure, the newest first, as in the activity. */
+/**
+ * Returns the rows of a log: one for each write and erasure that the query selects, newest first.
+ *
+ * @type {(stories: Story[]) => Row[]}
+ */
 function entriesOf(stories) {
   const rows = stories.flatMap((story) => {
     const { part, key, steps } = changeOf(story, 0, 0);
@@ -91,6 +115,10 @@ function entriesOf(stories) {
   return rows.sort((one, other) => other.steps[0].timestamp - one.steps[0].timestamp || other.sequence - one.sequence);
 }
 
-/** @type {(parts: Part[], question: Question) => Row[]} The rows of a diff or a log. */
+/**
+ * Returns the result rows of a `diff` or `log` query.
+ *
+ * @type {(parts: Part[], question: Question) => Row[]}
+ */
 export const rowsOf = (parts, question) =>
   question.kind === "log" ? entriesOf(storiesOf(parts)) : changesOf(parts, question);

@@ -1,11 +1,15 @@
-// Undoes what mail, editors and shells do to the text of a proof, by the rules of io.blockdb.proof.SavedText. The result goes to
-// the strict parser, and every hash and signature is checked afterwards.
+// Undoes the changes that mail programs, editors and shells make to a proof's text, by the same rules as
+// io.blockdb.proof.SavedText. This is safe, because the result is still parsed strictly, and every hash and signature
+// is checked afterwards.
 
 import { base64 } from "./bytes.js";
 import { parseEntry } from "./receipt.js";
 import { must, Refused } from "./refused.js";
 
-/** The name in the line of a ledger, of a time stamp or of a witness. What follows it shows where it ends. */
+/**
+ * Matches the name in a signature line of a ledger, a timestamp authority or a witness. The separating space may be
+ * lost, so a lookahead for the signature's base64 finds the end of the name.
+ */
 const SIGNER_NAME = [
   /[!-~]{1,999}?\/[0-9a-f]{32}(?=[ \u00a0]*[A-Za-z0-9+/]{91}=)/,
   /rfc3161(?=[ \u00a0]*AAAAA)/,
@@ -14,17 +18,21 @@ const SIGNER_NAME = [
   .map((form) => form.source)
   .join("|");
 
-/** What a code page leaves of the dash that begins a signature line. The dash is not signed. */
+/**
+ * Matches the em dash that begins a signature line, even after a wrong code page has garbled it. The dash is not
+ * signed.
+ */
 const DASH = /(?:(?:[-?]|[^ -~]){1,9} |[^ -~]{1,9})/.source;
 
-/** The start of a signature line in a JSON string. Wrapping may have taken its spaces. */
+/** Matches the start of a signature line inside a JSON string, even if line wrapping has removed its spaces. */
 const SIGNATURE = new RegExp(String.raw`((?<!\\)\\n)${DASH} *(${SIGNER_NAME})[ \u00a0]*`, "g");
 
-/** The place before the origin and the size of a checkpoint. */
+/** Matches the position at which a checkpoint begins: before its origin and size lines. */
 const NOTE_START = /^(?=[!-~]+\/[0-9a-f]{32}\n\d+\n)/m;
 
 /**
- * The text of a file. A proof begins with ASCII, so UTF-16 needs no mark. Bytes of a code page become U+FFFD.
+ * Decodes a proof file as UTF-8 or UTF-16. A proof begins with ASCII, so UTF-16 is detected even without a byte order
+ * mark. Invalid bytes, as from a legacy code page, become U+FFFD.
  *
  * @param {Uint8Array} bytes
  * @returns {string}
@@ -36,7 +44,7 @@ export function savedText(bytes) {
 }
 
 /**
- * The lines without the spaces and the quote marks of a mail around them.
+ * Splits text into trimmed lines, and removes e-mail quoting (">") if every non-empty line has it.
  *
  * @param {string} text
  * @returns {string[]}
@@ -48,7 +56,7 @@ function bareLines(text) {
 }
 
 /**
- * The JSON of a receipt or a bundle as it was before it was saved.
+ * Restores the original JSON of a receipt or bundle that was wrapped, quoted or re-encoded.
  *
  * @param {string} text
  * @returns {string}
@@ -60,7 +68,8 @@ export function savedJson(text) {
 }
 
 /**
- * The notes of the checkpoints in a text, as they were before they were saved. A text with anything else has none.
+ * Extracts the checkpoints from saved text, and restores each one's original signed note. Returns none unless the text
+ * begins with a checkpoint.
  *
  * @param {string} text
  * @returns {string[]}
@@ -79,7 +88,8 @@ export function savedNotes(text) {
 }
 
 /**
- * The name of the table is the only other text that code pages and wrapping harm. The entry has it in base64.
+ * Repairs a receipt's table name from the copy inside its base64 `entry`. Besides the signature lines, the name is the
+ * only text that code pages and line wrapping can corrupt.
  *
  * @param {string} json
  * @returns {string}
@@ -93,7 +103,7 @@ function withTableOfEntry(json) {
     );
   } catch (problem) {
     if (problem instanceof Refused) {
-      return json; // the check reports it
+      return json; // The receipt check will report the invalid entry.
     }
     throw problem;
   }
@@ -102,14 +112,15 @@ function withTableOfEntry(json) {
 const wordsOf = (/** @type {string} */ text) => text.split(/(?<=\+[A-Za-z0-9+/]{44}),|\s+,?/).filter(Boolean);
 
 /**
- * Whether a text begins as the output of `blockdb-cli key list` does.
+ * Returns whether a string begins like the output of `blockdb-cli key list`.
  *
  * @param {string} text
  */
 export const isKeyList = (text) => wordsOf(bareLines(text).join(" ")).slice(0, 3).join(" ") === "blockdb key list";
 
 /**
- * The signers of a key list. Only the order of its words matters, so its lines may be wrapped or joined.
+ * Parses a key list into the key strings of each signer. Only the order of the words matters, so the list's lines may
+ * have been wrapped or joined.
  *
  * @param {string[]} words
  */
@@ -138,8 +149,9 @@ function listedSigners(words) {
 }
 
 /**
- * The verifier keys of each signer in a text, for parseSigners. Each line is a signer, or each paragraph if the text has empty
- * lines. In a key list, each name is a signer, and the text of a retired key goes on with its end.
+ * Splits text into the public keys of each signer, for `parseSigners`. Each line is one signer, or each paragraph if
+ * the text has empty lines. In a key list, each name is one signer, and a retired key's string includes its "until"
+ * clause.
  *
  * @param {string} text
  * @returns {string[][]}

@@ -1,36 +1,49 @@
-// The search in the runs of a proved table, as docs/internals/LEDGER.md specifies. Labels and positions are binary strings, with one
-// character for each byte, because JavaScript compares those as the rules compare bytes.
+// Verifies a search in the runs of a proved table, as docs/internals/LEDGER.md specifies under "State proofs". A run is
+// a Merkle search tree over consecutive entries. A label is an encoded key, and a position is a label followed by an
+// entry's height and sequence. Both are held as binary strings (one character for each byte), which JavaScript compares
+// in the required byte order.
 
 import { bytesOf, sha256 } from "./bytes.js";
 import { must } from "./refused.js";
 
+/** Sorts after every position. */
 export const TOP = "\xff".repeat(249);
 export const ESCAPED_MAX = 200;
-/** The height and the sequence that follow the label in a position. */
+/** The length in bytes of the height and sequence that follow the label in a position. */
 export const PLACE_LENGTH = 16;
 
 const HASH_LENGTH = 32;
 const FORKS_MAX = 53;
 const [RECORD, FORK, ROOT, LONG_KEY] = [2, 3, 4, 5];
 
-/** @param {Uint8Array} bytes */
+/**
+ * Converts bytes to a binary string, with one character for each byte.
+ *
+ * @param {Uint8Array} bytes
+ */
 export const binaryOf = (bytes) => bytes.reduce((text, byte) => text + String.fromCharCode(byte), "");
 
 /**
- * The escaped key. Of a key that is too long for a label, it is only a beginning that is also too long.
+ * Escapes each 0x00 of a key as 0x00 0xFF. A long key is first truncated to `ESCAPED_MAX` + 1 bytes, so that the result
+ * still exceeds the limit.
  *
  * @param {Uint8Array} key
  */
 export const escaped = (key) => binaryOf(key.subarray(0, ESCAPED_MAX + 1)).replaceAll("\0", "\0\xff");
 
-/** @param {Uint8Array} key */
+/**
+ * Returns a key's label: the escaped key with a terminator or, if that is too long, its first `ESCAPED_MAX` bytes and a
+ * hash of the key.
+ *
+ * @param {Uint8Array} key
+ */
 export async function labelOf(key) {
   const ended = escaped(key) + "\0\0";
   return ended.length <= ESCAPED_MAX ? ended : ended.slice(0, ESCAPED_MAX) + binaryOf(await sha256([LONG_KEY], key));
 }
 
 /**
- * The whole label with which a string begins, or null.
+ * Returns the complete label (encoded key) at the start of a binary string, or null if there is none.
  *
  * @param {string} text
  */
@@ -41,7 +54,7 @@ function labelIn(text) {
 }
 
 /**
- * Whether a string is exactly a whole label and this many more bytes.
+ * Returns whether a binary string consists of one complete label (encoded key) and exactly `more` further bytes.
  *
  * @param {string} text
  * @param {number} more
@@ -49,23 +62,38 @@ function labelIn(text) {
 export const isLabelAnd = (text, more) => labelIn(text)?.length === text.length - more;
 
 /**
- * Repeats the search of one page. It decides itself which intervals the proof must open.
+ * Replays the server's search for one page of a state proof, and recomputes the table's root. The verifier, not the
+ * proof, decides which subtrees must be expanded, so a proof cannot hide a match.
  *
- * @param {Uint8Array[]} runs the transcripts, the newest run first
- * @param {{low: string, high: string, at: number, history: boolean}} wanted
- * @returns the root that the runs lead to, the found records by ascending position, and all positions and separators
+ * @param {Uint8Array[]} runs the transcript of the search in each run, newest run first
+ * @param {{low: string, high: string, at: number, history: boolean}} wanted the positions from `low` to before `high`,
+ *     in the first `at` blocks. Without `history`, only each key's latest entry is found
+ * @returns the recomputed `root`, the `found` records by ascending position, and all positions and separators that the
+ *     proof discloses (`shown`)
  */
 export async function searchRuns(runs, { low, high, at, history }) {
   const atBytes = new Uint8Array(8);
   new DataView(atBytes.buffer).setBigUint64(0, BigInt(at));
   const tooNew = binaryOf(atBytes);
-  /** @type {Set<string>} */
+  /**
+   * The labels whose latest entry has been found, so that their older entries can be skipped.
+   *
+   * @type {Set<string>}
+   */
   const settled = new Set();
-  /** @type {Map<string, Uint8Array>} */
+  /**
+   * The entry hash of each found record, by position.
+   *
+   * @type {Map<string, Uint8Array>}
+   */
   const found = new Map();
   /** @type {string[]} */
   const shown = [];
-  /** @type {Uint8Array} */
+  /**
+   * The unread bytes of the current run's transcript.
+   *
+   * @type {Uint8Array}
+   */
   let rest;
 
   /** @param {number} length */
@@ -76,14 +104,23 @@ export async function searchRuns(runs, { low, high, at, history }) {
     return taken;
   };
 
-  /** @type {(from: string, to: string) => boolean} */
+  /**
+   * Tests whether the subtree for the positions from `from` to before `to` may contain a result, and so must be
+   * expanded.
+   *
+   * @type {(from: string, to: string) => boolean}
+   */
   const isNeeded = (from, to) => {
     const [begin, end] = [[from, low].sort()[1], [to, high].sort()[0]];
     const label = labelIn(begin);
     return begin < end && (label === null || end > label + TOP || !(settled.has(label) || begin >= label + tooNew));
   };
 
-  /** @type {(from: string, to: string, forks: number) => Promise<Uint8Array>} */
+  /**
+   * Consumes one subtree from the transcript, and returns its hash. `forks` is the subtree's depth.
+   *
+   * @type {(from: string, to: string, forks: number) => Promise<Uint8Array>}
+   */
   const search = async (from, to, forks) => {
     if (!isNeeded(from, to)) {
       return take(HASH_LENGTH);
@@ -126,12 +163,12 @@ export async function searchRuns(runs, { low, high, at, history }) {
 }
 
 /**
- * What some positions and separators show of other keys than the chosen ones, in their order. A beginning is left out if
- * another key has it too.
+ * Returns the keys that state proofs disclose besides the `chosen` ones, in key order. If `whole` is false, only a
+ * prefix of the key is disclosed. A prefix is omitted if another disclosed or chosen key begins with it.
  *
- * @param {string[]} shown
+ * @param {string[]} shown the positions and separators in the proofs
  * @param {{keys: Uint8Array[], arePrefixes: boolean}} chosen
- * @param {Uint8Array[]} [inEntries] further keys, which are shown whole
+ * @param {Uint8Array[]} [inEntries] further keys that the file discloses in full
  * @returns {{key: Uint8Array, whole: boolean}[]}
  */
 export function keysOutside(shown, chosen, inEntries = []) {

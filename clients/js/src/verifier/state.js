@@ -1,4 +1,5 @@
-// Checks a proof of state with only the public keys, as docs/internals/LEDGER.md specifies. The entry point is checkState.
+// Checks a state proof (of a key's latest entry, absence, history, or a complete range) using only public keys, as
+// docs/internals/LEDGER.md specifies. The entry point is checkState.
 
 import { checkBundle, isBundle, lateEntries } from "./bundle.js";
 import { base64, bytesOf, equal, hex, numberAt, utf8 } from "./bytes.js";
@@ -11,17 +12,19 @@ import { binaryOf, ESCAPED_MAX, escaped, isLabelAnd, labelOf, PLACE_LENGTH, sear
 import { leafHash } from "./tree.js";
 
 /**
- * What a proof must answer. It comes from the caller, never from the proof.
+ * The query that a state proof must answer. It always comes from the caller, never from the proof.
  *
  * @typedef {object} Question
  * @property {string} table
  * @property {"key" | "history" | "prefix" | "range"} kind
  * @property {Uint8Array} key the key, the prefix, or the first key of the range
- * @property {Uint8Array} [end] the key before which a range ends
- * @property {boolean} [histories] with a prefix: all revisions of its keys. Only evidence files answer that
- * @property {number} [at] the state after this many blocks, which is a height plus one. Default: all that the signers confirm
- * @property {number[]} [cut] instead of `at`: the height of each shard
- * @property {number} [atLeast] refuses a state after fewer blocks
+ * @property {Uint8Array} [end] the exclusive end of a range
+ * @property {boolean} [histories] with a prefix: requests all revisions of its keys. Only evidence files have such
+ *     proofs
+ * @property {number} [at] the block count of the state, which is its height plus one. Default: all blocks that the
+ *     signers confirm
+ * @property {number[]} [cut] instead of `at`, a cross-shard snapshot: the height in each shard
+ * @property {number} [atLeast] the minimum block count; an older state is rejected
  */
 
 /**
@@ -31,16 +34,17 @@ import { leafHash } from "./tree.js";
  */
 
 /**
- * What one page proves.
+ * What one page of a state proof proves.
  *
  * @typedef {object} ProvedPage
- * @property {Revision[]} revisions also deletions and expired values
- * @property {Uint8Array | null} next where the next page begins; null for the last one of its ledger
- * @property {string[]} shown the positions and separators in the proof, also of other keys
- * @property {number} at the page shows the state after this many blocks
- * @property {number} rootBlocks the root covers this many blocks. Later ones rest on the signatures alone
- * @property {number} rootEntries the table had this many entries in those blocks
- * @property {number} rootHeight the block that has the root
+ * @property {Revision[]} revisions the matching entries, including deletes and expired values
+ * @property {Uint8Array | null} next the position at which the next page begins; null for a ledger's last page
+ * @property {string[]} shown the positions and separators that the proof discloses, including those of other keys
+ * @property {number} at the block count of the proved state
+ * @property {number} rootBlocks the block count that the table's root covers. For later blocks, only the signers assert
+ *     that the table is unchanged
+ * @property {number} rootEntries the table's entry count in the first `rootBlocks` blocks
+ * @property {number} rootHeight the height of the block that stores the root
  * @property {string} ledgerId
  * @property {number} shard
  * @property {number} shards
@@ -58,7 +62,8 @@ const CONFIRMED = new RegExp(`^(?:[^\\n]+\\n){3}state ${NUMBER} ${NUMBER}\\n$`);
 export const isAboutOneKey = ({ kind }) => kind === "key" || kind === "history";
 
 /**
- * Whether a revision gives its key a value. Otherwise the key is absent, if this is its newest revision.
+ * Returns whether a revision is a put that has not expired at `now`. If a key's latest revision is not, the key is
+ * absent.
  *
  * @param {{deleted: boolean, expiresAt?: number}} revision
  * @param {number} [now] in microseconds since the Unix epoch
@@ -67,7 +72,7 @@ export const isPresent = ({ deleted, expiresAt }, now = Date.now() * 1000) =>
   !deleted && (!expiresAt || expiresAt > now);
 
 /**
- * Whether a question is about a key.
+ * Returns whether an entry's table and key are within the scope of a query.
  *
  * @param {Question} question
  * @param {{table: string, key: Uint8Array}} entry
@@ -80,7 +85,8 @@ export function isAbout(question, { table, key }) {
 }
 
 /**
- * The positions that a question is about. Throws a TypeError if no proof can answer it.
+ * Returns the range of search tree positions that a query covers, from `low` (inclusive) to `high` (exclusive). Throws
+ * a `TypeError` for a query that no state proof can answer.
  *
  * @param {Question} question
  */
@@ -104,7 +110,7 @@ export async function positionsOf({ kind, key, end, at = 0, atLeast = 0 }) {
 }
 
 /**
- * Parses one page. It proves nothing.
+ * Parses one page of a state proof, without verifying it.
  *
  * @param {string} text
  */
@@ -112,7 +118,11 @@ export function parsePage(text) {
   return pageOf(new StrictJson(text).whole());
 }
 
-/** @param {Map<string, unknown>} fields the JSON object of a page */
+/**
+ * Decodes the fields of one page of a state proof, without verifying the page.
+ *
+ * @param {Map<string, unknown>} fields the JSON object of a page
+ */
 export function pageOf(fields) {
   must(fields.get("state") === 1, "it is not a proof of state in a version that this verifier knows");
   mustHave(fields, ["state", "receipt", "next", "runs", "entries"]);
@@ -135,7 +145,7 @@ export function pageOf(fields) {
 }
 
 /**
- * The root in a proved receipt.
+ * Parses a table's root from its verified entry in `_state`.
  *
  * @param {import("./receipt.js").Proved} stated
  * @param {string} table
@@ -154,7 +164,8 @@ export function rootIn({ table: home, key, value }, table) {
 }
 
 /**
- * The root in a proved receipt, and the number of blocks for which the signers confirm it.
+ * Parses a table's root from its verified entry in `_state`. Adds `confirmed`: the block count up to which the signers
+ * assert that the root is still current.
  *
  * @param {import("./receipt.js").Proved} stated
  * @param {string} table
@@ -173,8 +184,10 @@ function confirmedRoot(stated, table) {
 }
 
 /**
+ * Checks an entry of a page against the record that the search found, and returns the entry as a revision.
+ *
  * @param {Page["entries"][number]} shown
- * @param {[string, Uint8Array]} record its position and the hash of its entry
+ * @param {[string, Uint8Array]} record the record's position and entry hash
  * @param {string} table
  */
 async function checkRevision({ data, value, salt }, [position, entryHash], table) {
@@ -193,11 +206,12 @@ async function checkRevision({ data, value, salt }, [position, entryHash], table
 }
 
 /**
- * Checks one page of a ledger. The answer is whole only with all pages, and for a list with all shards.
+ * Checks one page of a state proof. The result is complete only with all pages of the ledger and, for a prefix or
+ * range, with those of all shards.
  *
  * @param {Page} page
  * @param {Question} question
- * @param {ProvedPage | undefined} previous the page before it in the same ledger
+ * @param {ProvedPage | undefined} previous the preceding page of the same ledger; undefined for the first page
  * @param {Key[][]} signers
  * @param {number} threshold
  * @returns {Promise<ProvedPage>}
@@ -256,11 +270,12 @@ export async function checkPage({ receipt, next, runs, entries }, question, prev
 }
 
 /**
- * Checks that a proof of state is the whole answer to a question. Returns what its pages prove, or throws Refused.
+ * Checks that a state proof is the complete answer to a query. Returns what its pages prove, or throws `Refused`.
  *
- * @param {string} text one page on each line. The evidence of late transactions and a cut may follow
+ * @param {string} text one page on each line, optionally followed by the proofs of late transactions and a cross-shard
+ *     snapshot (`cut`)
  * @param {Question} question
- * @param {Key[][]} signers the result of parseSigners. All keys must belong to one database
+ * @param {Key[][]} signers the result of `parseSigners`. All keys must belong to one database
  * @param {number} threshold how many of the signers must have signed, in each ledger
  * @returns {Promise<ProvedPage[]>}
  */
@@ -297,9 +312,11 @@ export async function checkState(text, question, signers, threshold) {
 }
 
 /**
- * Adds the writes of transactions that are committed within the cut, and finished after it, to the last pages of their ledgers.
+ * Checks the late writes of a state proof, and adds each to the last page of its ledger. A write is late if its
+ * transaction committed within the cross-shard snapshot, but its shard applied it afterwards.
  *
- * @param {string[]} lines each bundle, and a receipt for each of its late writes that the question is about
+ * @param {string[]} lines each transaction's bundle, followed by a receipt for each of its late writes that matches the
+ *     query
  * @param {Question} question
  * @param {ProvedPage[]} pages
  * @param {Key[][]} signers
@@ -313,7 +330,8 @@ async function addLate(lines, question, pages, signers, threshold) {
     const heights = new Map([...lastPages].map(([ledger, { at }]) => [ledger, at - 1]));
     const home = parts[0].outcome.header.ledgerId;
     if (!heights.has(home)) {
-      // Only its keys tell which shard the home is.
+      // The proof has no page of the transaction's home ledger, so derive the home's shard index from one of its
+      // written keys.
       const write = parts[0].entries.find(({ table }) => !table.startsWith("_"));
       const height = write && question.cut?.[await shardOf(write.table, write.key, pages[0].shards)];
       must(height !== undefined, "it has a transaction that another shard has decided: give the question a cut");

@@ -1,4 +1,5 @@
-// Checks the proof of a key with the entries since its root, as docs/internals/LEDGER.md specifies in the section The tail.
+// Checks a key's state proof together with its tail: the table's entries since the last root, and their signed count.
+// docs/internals/LEDGER.md specifies this under "The tail".
 
 import { equal, hex, sha256 } from "./bytes.js";
 import { checkSignatures, parseCheckpoint } from "./checkpoint.js";
@@ -17,12 +18,13 @@ import { growsInto } from "./tree.js";
  */
 
 /**
- * All entries of a table from a block to the end of a signed tree. It has no values, so a client may keep it.
+ * A checked tail: all entries of a table from block `start` to the end of the checkpoint `count`. It contains no
+ * values, so a client may cache it.
  *
  * @typedef {object} ProvedTail
- * @property {Checkpoint} count
- * @property {number} start the first block
- * @property {Map<number, TailEntry>} entries by their sequences
+ * @property {Checkpoint} count the checkpoint that carries the signed entry count
+ * @property {number} start the height of the first block
+ * @property {Map<number, TailEntry>} entries by sequence
  */
 
 const ENTRIES_MAX = 256;
@@ -46,7 +48,7 @@ function tailOf(fields) {
 }
 
 /**
- * Parses a page that may have a tail. It proves nothing.
+ * Parses a page of a state proof and its optional tail, without verifying them.
  *
  * @param {string} text
  */
@@ -60,7 +62,8 @@ export function parseTailed(text) {
 }
 
 /**
- * The number of entries from the end of the root's confirmation to the end of the count's tree.
+ * Returns the entry count in a tail's signed `count`, after checking that it is for the query's table, and covers the
+ * blocks from `start` to the end of that checkpoint.
  *
  * @param {Checkpoint} count
  * @param {Question} question
@@ -83,12 +86,13 @@ async function countedIn({ text, size }, { table, atLeast = 0 }, start) {
 }
 
 /**
- * Checks the present of one key. `index` is that of the receipt which has the answer, or -1 if the page has it.
+ * Checks the proof of a key's current state, given as a page and a tail. In the result, `index` is that of the tail's
+ * receipt with the key's latest entry, or -1 if the tail has no entry of the key. `checked` is the tail to cache.
  *
  * @param {import("./state.js").Page} page
  * @param {Tail} tail
  * @param {Question} question of the kind "key", without `at`
- * @param {ProvedTail | undefined} known the tail of this table and ledger that the request has named
+ * @param {ProvedTail | undefined} known the cached tail of this table and ledger that the request named
  * @param {Key[][]} signers
  * @param {number} threshold
  */

@@ -1,4 +1,5 @@
-// The Merkle trees of RFC 9162: proofs of one leaf, of adjacent leaves, and of growth.
+// Verifies proofs in the Merkle trees of RFC 9162: inclusion proofs, range proofs for adjacent leaves, and consistency
+// proofs.
 
 import { EMPTY_HASH, equal, hex, sha256 } from "./bytes.js";
 import { must } from "./refused.js";
@@ -7,36 +8,38 @@ import { must } from "./refused.js";
 export const leafHash = (data) => sha256([0], data);
 
 /**
- * Climbs a path from a node to the root (RFC 9162, 2.1.3.2).
+ * Hashes a node up to the root along a Merkle path (RFC 9162, 2.1.3.2).
  *
  * @param {Uint8Array} node
- * @param {number} place the index of the node in its level
+ * @param {number} index the index of the node in its level
  * @param {number} last the index of the last node in that level
  * @param {Uint8Array[]} path
- * @returns {Promise<{root: Uint8Array, left: Uint8Array[]} | null>} the root, and the siblings that were on the left; null if the path has a wrong length
+ * @returns {Promise<{root: Uint8Array, left: Uint8Array[]} | null>} the root, and the siblings that were on the left;
+ *     null if the path has the wrong length
  */
-async function climb(node, place, last, path) {
+async function climb(node, index, last, path) {
   const left = [];
   for (const sibling of path) {
     if (last === 0) {
       return null;
     }
-    if (place % 2 === 1 || place === last) {
+    if (index % 2 === 1 || index === last) {
       left.push(sibling);
       node = await sha256([1], sibling, node);
-      while (place % 2 === 0 && place !== 0) {
-        [place, last] = [place / 2, Math.floor(last / 2)];
+      while (index % 2 === 0 && index !== 0) {
+        [index, last] = [index / 2, Math.floor(last / 2)];
       }
     } else {
       node = await sha256([1], node, sibling);
     }
-    [place, last] = [Math.floor(place / 2), Math.floor(last / 2)];
+    [index, last] = [Math.floor(index / 2), Math.floor(last / 2)];
   }
   return last === 0 ? { root: node, left } : null;
 }
 
 /**
- * Whether a path leads from a leaf to the root of a tree.
+ * Returns whether `path` is a valid inclusion proof for the leaf hash at `index`, in a tree of `size` leaves with the
+ * given root.
  *
  * @param {Uint8Array} root
  * @param {Uint8Array} leaf
@@ -50,7 +53,8 @@ export async function leadsTo(root, leaf, index, size, path) {
 }
 
 /**
- * Whether a path proves that one tree is the beginning of another (RFC 9162, 2.1.4.2).
+ * Returns whether `path` is a valid consistency proof, which shows that the older tree is a prefix of the newer (RFC
+ * 9162, 2.1.4.2).
  *
  * @param {{size: number, root: Uint8Array}} older
  * @param {{size: number, root: Uint8Array}} newer
@@ -66,13 +70,13 @@ export async function growsInto(older, newer, path) {
   if (older.size === 0 || path.length === 0) {
     return older.size === 0 && path.length === 0;
   }
-  let [place, last] = [older.size - 1, newer.size - 1];
-  while (place % 2 === 1) {
-    [place, last] = [Math.floor(place / 2), Math.floor(last / 2)];
+  let [index, last] = [older.size - 1, newer.size - 1];
+  while (index % 2 === 1) {
+    [index, last] = [Math.floor(index / 2), Math.floor(last / 2)];
   }
-  // The climb starts at the last full subtree of the older tree. A path leaves that out if it is the whole tree.
-  const [start, ...rest] = place === 0 ? [older.root, ...path] : path;
-  const top = await climb(start, place, last, rest);
+  // Start at the older tree's last complete subtree. The path omits that subtree's hash if it is the older root itself.
+  const [start, ...rest] = index === 0 ? [older.root, ...path] : path;
+  const top = await climb(start, index, last, rest);
   let olderRoot = start;
   for (const sibling of top?.left ?? []) {
     olderRoot = await sha256([1], sibling, olderRoot);
@@ -81,12 +85,13 @@ export async function growsInto(older, newer, path) {
 }
 
 /**
- * The root of a tree that has these leaves from an index on.
+ * Computes a tree's root from a range of adjacent leaf hashes and the hashes of the subtrees around them (a range
+ * proof).
  *
  * @param {Uint8Array[]} leaves
- * @param {number} first the index of the first leaf
- * @param {number} size the number of all leaves
- * @param {Uint8Array[]} path the subtrees without any of these leaves, from left to right
+ * @param {number} first the index of the range's first leaf
+ * @param {number} size the tree's total number of leaves
+ * @param {Uint8Array[]} path the hashes of the subtrees outside the range, from left to right
  * @returns {Promise<Uint8Array>}
  */
 export async function rangeRoot(leaves, first, size, path) {

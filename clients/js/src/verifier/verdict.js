@@ -1,5 +1,6 @@
-// Decides the four claims of a valid evidence file, as docs/internals/verdict.md specifies. Every display prints the result of verdictOf,
-// and adds no judgement of its own. A claim is open until evidence establishes it.
+// Computes the verdict on a valid evidence file, as docs/internals/verdict.md specifies. Each of its four claims is
+// "proved", "signed" (asserted under the server's signature) or, without supporting evidence, "open". Every user
+// interface prints the result of verdictOf, and adds no assessment of its own.
 
 import { filterTextOf } from "./filter-text.js";
 import { count, date, datesOf, subjectOf } from "./headline.js";
@@ -10,21 +11,23 @@ import { isWithheld } from "./rows.js";
  * @typedef {import("./evidence.js").Part} Part
  * @typedef {import("./headline.js").Dates} Dates
  * @typedef {keyof typeof REASONS} Reason
- * @typedef {[Reason, ...(string | number)[]] | false} Finding a reason and the details of its text; false if it does not apply
+ * @typedef {[Reason, ...(string | number)[]] | false} Finding a reason with the arguments for its text; false if the
+ *     reason does not apply
  * @typedef {{word: "proved" | "signed" | "open", reasons: Reason[], text: string}} Claim
  * @typedef {Record<"unlinked" | "retired" | "stolen", Finding>} KeyFindings
  */
 
 /**
  * @typedef {object} EvidenceVerdict
- * @property {keyof typeof MARKS} mark the first three claims in one word
+ * @property {keyof typeof MARKS} mark summarises the claims Genuine, Complete and Recorded. "tick" is the check mark
  * @property {string} headline
- * @property {number | null} from the claims hold after this time, in microseconds; null for the beginning
- * @property {number} until they hold up to this time; 0 if the file shows none
+ * @property {number | null} from the start of the period for which the claims hold (exclusive), in microseconds since
+ *     the Unix epoch; null for the beginning of the ledger
+ * @property {number} until the end of that period; 0 if the file shows no time
  * @property {Record<(typeof CLAIMS)[number][0], Claim>} claims
  */
 
-/** The claims in their order, with their names for people. */
+/** The id and display name of each claim, in display order. */
 export const CLAIMS = /** @type {const} */ ([
   ["genuine", "Genuine"],
   ["complete", "Complete"],
@@ -32,14 +35,16 @@ export const CLAIMS = /** @type {const} */ ([
   ["not_rewritten", "Not rewritten"],
 ]);
 
-/** What no file proves. A display says it once, at its end. */
+/** The disclaimer of what no evidence file proves. A user interface shows it once, at the end. */
 export const LIMITS =
   "The names of authors, the work of filters and the date of the file are the server's word." +
   " The file says nothing about later writes, and its shards may show different moments.";
 
 const MARKS = { tick: "✓", signed: "Signed:", old: "Valid, but its format does not tell of breaks:", open: "Open:" };
 
-/** The best word that a claim with each reason can have, and the text. */
+/**
+ * For each reason: the strongest status that a claim with that reason can have, and the template of the reason's text.
+ */
 const REASONS = {
   receipts: ["proved", "%s"],
   writes: ["proved", "every %swrite up to block %s"],
@@ -75,8 +80,9 @@ const REASONS = {
 };
 
 /**
- * Only a ground gives a claim a better word than open. Every limit is shown. A ground that a limit has overruled is not, because
- * it would read like an assurance.
+ * Builds a claim from its supporting reasons (`grounds`) and its qualifying ones (`limits`). The claim gets the weakest
+ * status among them, and is open if it has no ground. All limits are shown. A ground that is stronger than the claim is
+ * omitted, because it would read like an assurance.
  *
  * @type {(grounds: Finding[], limits: Finding[]) => Claim}
  */
@@ -90,7 +96,11 @@ function claimOf(grounds, limits) {
   return { word, reasons: shown.map(([reason]) => reason), text: texts.join("; ") };
 }
 
-/** @type {(parts: Part[], unlinked: boolean) => KeyFindings} */
+/**
+ * Returns the findings about retired and compromised keys that signed the file.
+ *
+ * @type {(parts: Part[], unlinked: boolean) => KeyFindings}
+ */
 function keyFindings(parts, unlinked) {
   const ended = parts.map((part) => part.sealer).filter((key) => key.end);
   const [retired, stolen] = [ended, ended.filter((key) => key.end?.stolen)].map((keys) =>
@@ -103,7 +113,11 @@ function keyFindings(parts, unlinked) {
   };
 }
 
-/** @type {(parts: Part[], keys: KeyFindings) => Claim} */
+/**
+ * Computes the claim Genuine: every entry has a valid receipt, and no value is withheld.
+ *
+ * @type {(parts: Part[], keys: KeyFindings) => Claim}
+ */
 function genuine(parts, { unlinked }) {
   const revisions = parts.flatMap((part) => part.revisions);
   const withheld = revisions.filter(isWithheld).length;
@@ -113,10 +127,18 @@ function genuine(parts, { unlinked }) {
   );
 }
 
-/** @type {(parts: Part[]) => string} The last block of each ledger that the claim Complete covers. */
+/**
+ * Returns the height of the last block that the claim Complete covers in each ledger, such as "12.40".
+ *
+ * @type {(parts: Part[]) => string}
+ */
 const lastBlocks = (parts) => parts.map(({ coverage }) => coverage.end - 1).join(".");
 
-/** @type {(parts: Part[], keys: KeyFindings, dates: Dates, namesKinds: boolean) => Claim} */
+/**
+ * Computes the claim Complete: the file omits nothing that its query selects.
+ *
+ * @type {(parts: Part[], keys: KeyFindings, dates: Dates, namesKinds: boolean) => Claim}
+ */
 function complete(parts, { unlinked, retired, stolen }, { endsEarly, reach }, namesKinds) {
   /** @type {Finding} */
   const early = endsEarly && ["early", date(reach)];
@@ -138,7 +160,11 @@ function complete(parts, { unlinked, retired, stolen }, { endsEarly, reach }, na
   );
 }
 
-/** @type {(parts: Part[], keys: KeyFindings, dates: Dates) => Claim} */
+/**
+ * Computes the claim Recorded: the period has no recording gap.
+ *
+ * @type {(parts: Part[], keys: KeyFindings, dates: Dates) => Claim}
+ */
 function recorded([{ recording }], { retired, stolen }, dates) {
   if (!recording) {
     return claimOf([], [["old-format"], stolen]);
@@ -147,7 +173,8 @@ function recorded([{ recording }], { retired, stolen }, dates) {
     ({ kind, from, until }) =>
       `${from ? `from ${date(from)} ` : ""}until ${until ? date(until) : "now"} (${CAUSES[kind]})`,
   );
-  // A break must not hide that even the rest is only the application's word.
+  // Name an outbox source even if there is a recording gap, because the recorded changes are still only those that the
+  // application reported.
   const origin = recording.source === "outbox" ? SOURCES.outbox : "";
   return spans.length === 0
     ? claimOf([["unbroken", SOURCES[recording.source], date(dates.until)]], [retired, stolen])
@@ -155,8 +182,9 @@ function recorded([{ recording }], { retired, stolen }, dates) {
 }
 
 /**
- * How far the reader's checkpoints lie beyond the answer. An unaltered old copy agrees with every later checkpoint, so this must be
- * said. It is not measured from the file's own checkpoint, which may be new although the answer ends long before.
+ * Returns a remark on how many blocks the reader's checkpoints extend beyond the query result, or "" for none. The
+ * remark exposes an unaltered old copy, which is consistent with every later checkpoint. The distance is not measured
+ * from the file's own checkpoint, which may be recent even if the result ends long before it.
  *
  * @type {(parts: Part[], covered: number[]) => string}
  */
@@ -167,10 +195,14 @@ function distance(parts, covered) {
     : `, and lies ${count(blocks, "block")} beyond the file, which says nothing about writes after block ${lastBlocks(parts)}`;
 }
 
-/** @type {(parts: Part[], covered: number[]) => Claim} */
+/**
+ * Computes the claim Not rewritten: the reader's own checkpoints cover every block that the file depends on.
+ *
+ * @type {(parts: Part[], covered: number[]) => Claim}
+ */
 function notRewritten(parts, covered) {
   const needed = parts.map(({ coverage }) => coverage.needed);
-  // The reader's checkpoint is compared with that of the part, and so says nothing about a later root.
+  // The reader's checkpoint is compared only with the part's checkpoint, so it cannot confirm a root in a later block.
   if (needed.some((height, i) => height >= parts[i].head.size)) {
     return claimOf([], [["late-root"]]);
   }
@@ -179,7 +211,12 @@ function notRewritten(parts, covered) {
     : claimOf([], [["no-checkpoint", needed.join(".")]]);
 }
 
-/** @param {EvidenceVerdict["claims"]} claims The fourth depends on what the reader brings, so it is no part of the mark. */
+/**
+ * Summarises the claims as the headline's mark. Not rewritten is excluded, because it depends on the reader's
+ * checkpoints and not on the file.
+ *
+ * @param {EvidenceVerdict["claims"]} claims
+ */
 function markOf({ genuine, complete, recorded }) {
   if (genuine.word === "proved" && complete.word === "proved" && recorded.word === "signed") {
     return "tick";
@@ -189,9 +226,13 @@ function markOf({ genuine, complete, recorded }) {
 }
 
 /**
- * @param {Part[]} parts checked, and found to belong together
- * @param {boolean} unlinked whether they need a retired key, and no consistency proof leads to its end
- * @param {number[]} covered for each part, the size of the reader's largest checkpoint, which belongs to its history
+ * Computes the verdict on a checked evidence file: its claims, headline and period.
+ *
+ * @param {Part[]} parts the checked data of each shard, already found to belong to one file
+ * @param {boolean} unlinked whether a checkpoint depends on a retired key, and lacks a consistency proof to that key's
+ *     last valid tree
+ * @param {number[]} covered for each part, the block count of the reader's largest checkpoint of that ledger, already
+ *     checked for consistency; 0 for none
  * @returns {EvidenceVerdict}
  */
 export function verdictOf(parts, unlinked, covered) {
@@ -214,7 +255,8 @@ export function verdictOf(parts, unlinked, covered) {
 }
 
 /**
- * The field `selection`, which programs for 0.4.0 read. They know no other claim, so a break must show here.
+ * Converts a verdict to the field `selection`, which programs written for release 0.4.0 read. They see no other claim,
+ * so a recording gap must show in this field.
  *
  * @param {EvidenceVerdict} verdict
  * @returns {{word: "unproved" | "filtered" | "counted" | "proved", sentence: string}}

@@ -1,4 +1,5 @@
-// The cosignatures and the time stamp that a checkpoint may carry. Check the ledger's own signatures first.
+// Handles the witness cosignatures and the RFC 3161 timestamp that a checkpoint may carry. Callers must check the
+// ledger's own signatures first.
 
 import { equal, numberAt } from "./bytes.js";
 import { isSigned, parseNoteKey, splitNoteKey } from "./checkpoint.js";
@@ -13,11 +14,12 @@ import { must, Refused, reading, Unreadable } from "./refused.js";
 
 const LOG = 1;
 const WITNESS = 4;
-/** The last second of the year 9999. */
+/** The latest valid time of a cosignature, in Unix seconds: the last second of the year 9999. */
 const SECONDS_MAX = 253_402_300_799;
 
 /**
- * Parses a C2SP tlog-policy, or a plain list: keys of witnesses between white space, which must all have cosigned.
+ * Parses a witness policy: either a C2SP tlog-policy, or a whitespace-separated list of witness keys that must all have
+ * cosigned. Throws `Unreadable` if the policy is invalid.
  *
  * @param {string} text
  * @returns {Promise<Policy>}
@@ -49,20 +51,23 @@ export async function parsePolicy(text) {
 }
 
 /**
- * A key of the expected type, or of an unknown one. A key of an unknown type, such as ML-DSA, signs nothing.
+ * Parses a key of a witness policy. A key of an unsupported type, such as ML-DSA, is accepted as `unknown`, but never
+ * counts as having signed.
  *
  * @param {string} text
- * @param {number} type
+ * @param {number} type the expected type byte, `LOG` or `WITNESS`
  * @returns {Promise<Key>}
  */
 async function parsePolicyKey(text, type) {
   const { name, id, typed } = splitNoteKey(text);
-  // Each type defines its own key_id, so that of an unknown type cannot be checked.
+  // Each key type defines how its key id is computed, so the id of an unknown type cannot be checked.
   const unknown = typed.length > 0 && ![LOG, WITNESS].includes(typed[0]);
   return unknown ? { name, id, bytes: typed.slice(1), unknown } : await parseNoteKey(text, type);
 }
 
 /**
+ * Adds one line of a tlog-policy, given as its words, to `policy`.
+ *
  * @param {Policy} policy
  * @param {string[]} words
  */
@@ -96,6 +101,8 @@ async function addLine(policy, words) {
 }
 
 /**
+ * Returns the signature bytes of each of a checkpoint's signature lines that has the key's name and id.
+ *
  * @param {Checkpoint} checkpoint
  * @param {{name: string, id: string}} key
  */
@@ -104,10 +111,11 @@ function linesOf(checkpoint, key) {
 }
 
 /**
- * Checks that the quorum of a policy has cosigned a checkpoint, or throws Refused. Returns who has, and when.
+ * Checks that a policy's quorum of witnesses has cosigned a checkpoint, or throws `Refused`. Returns each witness that
+ * cosigned, with the time of its cosignature.
  *
- * @param {Checkpoint} checkpoint that of a receipt which is checked already
- * @param {Policy} policy the result of parsePolicy
+ * @param {Checkpoint} checkpoint the checkpoint of an already checked receipt
+ * @param {Policy} policy the result of `parsePolicy`
  */
 export async function checkWitnesses(checkpoint, policy) {
   let logged = policy.logs.length === 0;
@@ -149,8 +157,9 @@ export async function checkWitnesses(checkpoint, policy) {
 }
 
 /**
- * The time stamp of a checkpoint, or throws Refused. It is NOT checked, because WebCrypto cannot check certificates.
- * Save both parts for `openssl ts -verify -data TEXT -in RESPONSE -CAfile ROOTS`.
+ * Extracts a checkpoint's RFC 3161 timestamp, or throws `Refused` if there is none. The timestamp is NOT verified,
+ * because WebCrypto cannot validate certificates. To verify it, save the result's `text` and `response` to files, and
+ * run `openssl ts -verify -data TEXT -in RESPONSE -CAfile ROOTS`.
  *
  * @param {Checkpoint} checkpoint
  */

@@ -1,4 +1,5 @@
-// Compares the evidence of a write with what its author has sent. The entry point is checkWritten.
+// Checks the server's proof of a batch or transaction against the writes that the client sent, as
+// docs/internals/LEDGER.md specifies under "Evidence of a write". The entry point is checkWritten.
 
 import { parseAuthor } from "./author.js";
 import { checkAdjacent, checkBundle, PLAIN_COMMIT, parseBundle } from "./bundle.js";
@@ -7,19 +8,23 @@ import { checkParsed, mustBeValueOf, parseEntry, parseReceipt } from "./receipt.
 import { must } from "./refused.js";
 
 /**
- * One put or delete. `optional`: the delete of a key that the same transaction has put first, which may leave no entry.
+ * One put or delete that the client sent. `value` is null for a delete. `optional` marks a delete of a key whose first
+ * write in the same transaction was a put; such a delete may leave no entry.
  *
- * @typedef {{table: string, key: Uint8Array, value: Uint8Array | null, ttlSeconds?: number, optional?: boolean}} SentWrite
+ * @typedef {{table: string, key: Uint8Array, value: Uint8Array | null, ttlSeconds?: number, optional?: boolean}}
+ *     SentWrite
  */
 
 /**
+ * A batch or transaction as the client sent it.
+ *
  * @typedef {object} Sent
- * @property {SentWrite[]} writes of a transaction, the last one of each key
- * @property {string} id the random id of the request or of the transaction
+ * @property {SentWrite[]} writes for a transaction, only the last write to each key
+ * @property {string} id the random request id or transaction id
  * @property {boolean} isTransaction
  * @property {string} [onBehalfOf]
  * @property {string} [reference]
- * @property {number} began by `performance.now`
+ * @property {number} began when the call began, in milliseconds of `performance.now`
  */
 
 /**
@@ -28,10 +33,17 @@ import { must } from "./refused.js";
  * @typedef {ReturnType<typeof parseWritten>} Written
  */
 
-/** A lifetime begins by the clock of the member that gets the write, and its block has the time of the leader. */
+/**
+ * The allowed deviation of an entry's expiry, in microseconds. A TTL starts by the clock of the member that receives
+ * the write, whereas the block's timestamp comes from the leader's clock.
+ */
 const LIFETIME_TOLERANCE = 60_000_000;
 
-/** @param {Record<string, unknown>} fields the object `written` of an answer */
+/**
+ * Parses the proof of a write, without verifying it.
+ *
+ * @param {Record<string, unknown>} fields the object `written` in the server's response
+ */
 export function parseWritten({ parts, request, salts, start }) {
   must(Array.isArray(salts) && Array.isArray(parts), "salts or parts is not a list");
   const { previous, path } = Object(start ?? parts[0]);
@@ -45,8 +57,8 @@ export function parseWritten({ parts, request, salts, start }) {
 }
 
 /**
- * The parts, and the entry that closes the write: the only one that its author's random id is in. `whole` says whether it is
- * shown that the write has no earlier entries.
+ * Checks the parts of a write's proof, one for each ledger. `closing` is the entry that ends the write, and the only
+ * one with the client's random id. `whole` says whether the proof shows that the write has no earlier entries.
  *
  * @param {Written} written
  * @param {Key[][]} signers
@@ -64,7 +76,7 @@ async function checkParts({ bundle, parts: [home, ...others], request }, signers
   }
   const parts = await checkBundle(bundle, signers, threshold);
   const closing = request ? await checkParsed(request, signers, threshold) : outcome;
-  // Equal block hashes put the request into the history that the outcome's checkpoint stands for.
+  // Equal block hashes prove that the request's entry is in the history of the outcome's checkpoint.
   must(
     !request ||
       (outcome.joined && closing.blockHash === outcome.blockHash && closing.sequence === outcome.sequence + 1),
@@ -77,7 +89,8 @@ async function checkParts({ bundle, parts: [home, ...others], request }, signers
 const nameOf = ({ table, key }) => `${hex(key)} ${table}`;
 
 /**
- * Checks that every entry of the evidence is one of the sent writes. Returns the place of each write that has an entry.
+ * Checks that a proof belongs to this request, and that each of its entries matches a sent write. The result's `places`
+ * has the block and sequence of each write that has an entry. The caller must account for the writes without one.
  *
  * @param {Written} written
  * @param {Sent} sent

@@ -1,4 +1,4 @@
-// The answer to the question of an evidence file: its rows and sums, derived from the checked entries.
+// Renders the query result of an evidence file: its rows and sums, derived from the checked entries.
 
 import { sumChanges } from "blockdb/src/change-sums.js";
 import { search } from "blockdb/src/find/search.js";
@@ -21,7 +21,11 @@ const grouped = (/** @type {string} */ decimal) => decimal.replace(/(?<=^-?\d+)(
 const columnName = (/** @type {string} */ name) => stored(name.replace(/^sum\((.*?)(:number)?\)$/s, "Sum of $1"));
 const warning = (/** @type {unknown} */ text) => html`<p class="erasure">${text}</p>`;
 
-/** @type {(part: Part, step: Step) => unknown} */
+/**
+ * Renders the values that one event of a record affected: the new value, the removed value, or the changed fields.
+ *
+ * @type {(part: Part, step: Step) => unknown}
+ */
 function valuesOf(part, step) {
   const { kind, entry, replaced } = step;
   const shown = (/** @type {Revision} */ one) => (one.value ? whole(one.value) : missingValue(part, one));
@@ -35,7 +39,11 @@ function valuesOf(part, step) {
   return entry.value ? difference(replaced.value, entry.value, both) : both();
 }
 
-/** @type {(part: Part, step: Step) => unknown} */
+/**
+ * Renders one event of a record (a write, expiry or erasure) with its time, author and values.
+ *
+ * @type {(part: Part, step: Step) => unknown}
+ */
 function stepView(part, step) {
   const [{ kind, timestamp, author, entry, replaced }, cause] = [step, causeOf(step)];
   const place = cause && html`<span class="aside">entry ${cause.sequence}, block ${cause.header.height}</span>`;
@@ -49,7 +57,12 @@ function stepView(part, step) {
   </li>`;
 }
 
-/** @param {Row} row A key such as a UUID tells nobody which record it is. So the whole value follows a change. */
+/**
+ * Renders one record with its events. An update is followed by the whole value, because a key such as a UUID does not
+ * identify the record to a person.
+ *
+ * @param {Row} row
+ */
 const rowView = ({ part, key, steps, after }) => html`<section class="record">
   <header><h3>${keyOf(key)}</h3></header>
   <ol>
@@ -58,7 +71,11 @@ const rowView = ({ part, key, steps, after }) => html`<section class="record">
   </ol>
 </section>`;
 
-/** @type {(gaps: {field: string, missing: number, unreadable: number}[], currencies: string[]) => unknown} */
+/**
+ * Renders warnings about sums that omit unreadable values or mix currencies.
+ *
+ * @type {(gaps: {field: string, missing: number, unreadable: number}[], currencies: string[]) => unknown}
+ */
 const limitsOfSums = (gaps, currencies) => [
   gaps.map(({ field, missing, unreadable }) =>
     warning(
@@ -68,7 +85,11 @@ const limitsOfSums = (gaps, currencies) => [
   currencies.length > 0 ? warning(html`These sums mix the currencies ${stored(currencies.join(", "))}.`) : nothing,
 ];
 
-/** @type {(rows: Row[], sum: string) => Promise<unknown>} */
+/**
+ * Renders the sums of the fields in `sum` before and after the changes, and their difference.
+ *
+ * @type {(rows: Row[], sum: string) => Promise<unknown>}
+ */
 async function changeSums(rows, sum) {
   const { sums, gaps, currencies } = await sumChanges(rows, sum);
   const repeats = new Set(rows.map(({ key }) => key)).size < rows.length;
@@ -82,7 +103,11 @@ async function changeSums(rows, sum) {
     ${repeats ? html`<p class="aside">A record with several rows counts once for each, before and after.</p>` : nothing}`;
 }
 
-/** @type {(question: Question, stories: Story[]) => Promise<unknown>} */
+/**
+ * Renders the result of a `find` query: the totals of its groups, and its records in the query's order.
+ *
+ * @type {(question: Question, stories: Story[]) => Promise<unknown>}
+ */
 async function foundView({ sum, groupBy, filters }, stories) {
   const [, order] = filters.find(([name]) => name === "order") ?? [];
   const records = stories.map((story) => ({ story, key: story.revisions[0].key, value: story.revisions[0].value }));
@@ -110,7 +135,11 @@ async function foundView({ sum, groupBy, filters }, stories) {
     }`;
 }
 
-/** @type {(evidence: Evidence, question: Question, stories: Story[]) => Promise<unknown>} */
+/**
+ * Renders the result of an evidence file's `diff`, `log` or `find` query.
+ *
+ * @type {(evidence: Evidence, question: Question, stories: Story[]) => Promise<unknown>}
+ */
 export async function answerOf(evidence, question, stories) {
   const { kind, sum } = question;
   if (kind === "find") {

@@ -1,4 +1,5 @@
-// The script of an evidence file: checks the data with the keys that it names, and shows only what has passed.
+// The script embedded in an evidence file. It checks the file's data against the public keys listed in that data, and
+// shows the report only if the check passes.
 
 import { checkEvidenceData, ownSigners, Refused, Unreadable } from "blockdb/verifier";
 import { html, render } from "lit-html";
@@ -23,10 +24,10 @@ async function check() {
   return reportOf(evidence, "itself");
 }
 
-// The data stays, so that the browser can save the page again.
+// Keep the data block in the document, so that a copy saved from the browser is still a complete evidence file.
 document.body.replaceChildren(...blocks, main);
 render(html`<p class="checking" role="status">Checking the proofs…</p>`, main);
 check()
-  // This verifier was written together with the data. So data that it cannot read was changed.
+  // The same release wrote the data and this embedded verifier, so unreadable data must have been modified.
   .catch((problem) => failureOf(problem instanceof Unreadable ? new Refused("the data was changed") : problem))
   .then((shown) => render(shown, main));

@@ -1,4 +1,4 @@
-// The question of an evidence file in words.
+// Describes an evidence file's query (its "question") in words.
 
 import { base64 } from "blockdb/src/verifier/bytes.js";
 import { KEY_FILTERS } from "blockdb/src/verifier/question.js";
@@ -10,10 +10,14 @@ import { keyOf, stored, timeOf } from "./values.js";
  * @typedef {NonNullable<Evidence["question"]>} Question
  */
 
-/** @type {Record<string, string>} */
+/**
+ * The report's title word for each kind of query.
+ *
+ * @type {Record<string, string>}
+ */
 export const SUBJECTS = { diff: "Changes", log: "Activity", find: "Records" };
 
-/** A filter that is not listed here is shown with its own name. */
+/** The display label of each query filter. An unlisted filter is shown under its parameter name. */
 const FILTERS = new Map([
   ["author", "By"],
   ["changed_field", "Changed field"],
@@ -29,7 +33,12 @@ const FILTERS = new Map([
   ["where", "Condition"],
 ]);
 
-/** @param {NonNullable<Question["to"]>} moment */
+/**
+ * Describes a bound of the query's period: block heights, or a time. The last microsecond of a day is shown as the end
+ * of that day.
+ *
+ * @param {NonNullable<Question["to"]>} moment
+ */
 function momentInWords({ heights, time }) {
   if (heights) {
     return `block ${heights.join(".")}${time === undefined ? "" : `, with the expiries until ${timeOf(time)}`}`;
@@ -38,7 +47,11 @@ function momentInWords({ heights, time }) {
   return (Number(time) + 1) % 86_400e6 === 0 ? `the end of ${text.slice(0, 10)} UTC` : text;
 }
 
-/** @type {(evidence: Evidence, question: Question) => [string, unknown][]} */
+/**
+ * Returns the query's period and filters as pairs of label and content, for `factsOf`.
+ *
+ * @type {(evidence: Evidence, question: Question) => [string, unknown][]}
+ */
 export function questionInWords({ parts }, { kind, from, to, filters }) {
   const newest = parts.map(({ end }) => end - 1).join(".");
   const end = to ? momentInWords(to) : `block ${newest}, because the question names no end`;

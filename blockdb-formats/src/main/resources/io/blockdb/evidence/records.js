@@ -1,4 +1,4 @@
-// Shows the records of checked evidence: who changed what, and when.
+// Renders the records of a checked evidence file: who changed what, and when.
 
 import { differences, VALUE_BYTES_MAX } from "blockdb/src/differences.js";
 import { isWithheld } from "blockdb/src/verifier/rows.js";
@@ -16,8 +16,11 @@ import { contents, counted, fieldsOf, fieldValue, keyOf, stored, timeOf } from "
 const COLUMNS_MAX = 8;
 
 /**
+ * Renders "by" and an entry's author. A principal's name is unproved, so the author as recorded in the ledger follows
+ * it.
+ *
  * @param {Part} part
- * @param {string} id
+ * @param {string} id the author as recorded in the ledger; empty if there is none
  */
 export function authorOf(part, id) {
   const proved = part.names.has(id) ? html` <span class="aside">${stored(id)}</span>` : nothing;
@@ -25,10 +28,10 @@ export function authorOf(part, id) {
 }
 
 /**
- * An author in words, such as "ann, through web-shop".
+ * Renders an author with its end user and reference, such as "ann, through web-shop".
  *
- * @param {string} author as the ledger has it
- * @param {string} [name] of its principal
+ * @param {string} author as recorded in the ledger
+ * @param {string} [name] the principal's name, shown in place of its id
  */
 export function authorInWords(author, name) {
   const { principal, onBehalfOf, reference } = parseAuthor(author);
@@ -40,7 +43,11 @@ export function authorInWords(author, name) {
   return onBehalfOf ? html`${stored(quotedIfUnusual(onBehalfOf))}, through ${writer}${why}` : writer;
 }
 
-/** @param {Uint8Array} value */
+/**
+ * Renders a whole value: field by field if it is a JSON object, and otherwise as text or hex.
+ *
+ * @param {Uint8Array} value
+ */
 export function whole(value) {
   const fields = fieldsOf(value);
   return fields
@@ -51,9 +58,12 @@ export function whole(value) {
 }
 
 /**
+ * Renders the fields that differ between two JSON values.
+ *
  * @param {Uint8Array | null} before
  * @param {Uint8Array} after
- * @param {() => unknown} [otherwise] is shown if they have no fields to compare
+ * @param {() => unknown} [otherwise] renders the fallback if the values cannot be compared, by default the whole of
+ *     `after`
  */
 export function difference(before, after, otherwise = () => whole(after)) {
   const changed = before && Math.max(before.length, after.length) <= VALUE_BYTES_MAX && differences(before, after);
@@ -76,6 +86,8 @@ export function difference(before, after, otherwise = () => whole(after)) {
 }
 
 /**
+ * Renders why a put has no value: who erased the value and when, or that the value is withheld.
+ *
  * @param {Part} part
  * @param {Revision} revision
  */
@@ -93,12 +105,17 @@ export function missingValue(part, { erasure }) {
 /** @type {(revision: Revision, micros: number) => boolean} */
 const hasExpired = ({ expiresAt }, micros) => expiresAt !== 0 && expiresAt <= micros;
 
-/** @param {number} expiresAt 0 for never */
+/**
+ * Renders an entry's expiry time, if it has one.
+ *
+ * @param {number} expiresAt in microseconds since the Unix epoch; 0 for never
+ */
 export const validUntil = (expiresAt) =>
   expiresAt ? html`<p class="aside">Valid until ${timeOf(expiresAt)}</p>` : nothing;
 
 /**
- * What a revision has done, and the value that it has replaced.
+ * Returns whether a revision created, changed or deleted its record, and the value that the revision replaced. That
+ * value is null if the record was absent, or if the file lacks the value.
  *
  * @param {Revision} revision
  * @param {Revision | undefined} previous
@@ -109,6 +126,8 @@ export function effectOf({ header, deleted }, previous) {
 }
 
 /**
+ * Renders one revision of a record's history, with its time, author and changes.
+ *
  * @param {Part} part
  * @param {Revision} revision
  * @param {Revision | undefined} previous
@@ -129,7 +148,8 @@ function eventOf(part, revision, previous) {
 }
 
 /**
- * What has become of a record; undefined if it has a value, or if the file is one without values.
+ * Returns a record's final state: "deleted", "expired", "erased" or "withheld". Returns undefined if the record has a
+ * value, or if its value is missing only because the file omits all values.
  *
  * @param {Story} story
  */
@@ -139,19 +159,27 @@ export function stateOf({ part, revisions }) {
   return last.deleted ? "deleted" : hasExpired(last, part.made) ? "expired" : missing;
 }
 
-/** @param {Story} story */
+/**
+ * Returns whether a record was written only once, and is not deleted, expired, erased or withheld.
+ *
+ * @param {Story} story
+ */
 export const isUnchanged = (story) => story.revisions.length === 1 && !stateOf(story);
 
-/** @type {(part: Part, id: string) => unknown} */
+/**
+ * Renders an entry's author, with the principal's name if the file has it.
+ *
+ * @type {(part: Part, id: string) => unknown}
+ */
 export const nameOf = ({ names }, id) => (id ? authorInWords(id, names.get(id)) : html`<i>not recorded</i>`);
 
 /**
- * A table whose rows are named by their first cells.
+ * Renders an HTML table in which the first cell of each row is a row header.
  *
- * @param {string} label
+ * @param {string} label the table's accessible name
  * @param {unknown[]} head
  * @param {unknown[][]} rows
- * @param {(column: number) => string} [classOf]
+ * @param {(column: number) => string} [classOf] returns the CSS class of a column
  */
 export function tableOf(label, head, rows, classOf = () => "") {
   const row = (/** @type {unknown[]} */ [name, ...cells]) =>
@@ -165,7 +193,8 @@ export function tableOf(label, head, rows, classOf = () => "") {
 }
 
 /**
- * A row for each record that has one revision. Fields get columns if these fit on paper.
+ * Renders a table of records that have a single revision, one row each. If all values are JSON objects, each field gets
+ * a column, provided that the columns fit on a printed page.
  *
  * @param {Story[]} stories at least one
  */
@@ -187,7 +216,11 @@ export function unchangedOf(stories, label = "Unchanged records") {
   return tableOf(label, head, rows, (i) => (numeric[i - 1] || i === head.length - 1 ? "number" : ""));
 }
 
-/** @param {Story} story */
+/**
+ * Renders the whole history of one record.
+ *
+ * @param {Story} story
+ */
 export function recordOf(story) {
   const { part, revisions } = story;
   const last = revisions[revisions.length - 1];

@@ -1,4 +1,5 @@
-// The report on an evidence file, for the file itself and for check.html. It gets only what the verifier has returned.
+// Renders the report on an evidence file, both in the file itself and in check.html. Its only input from the file is
+// the verifier's result.
 
 import { storiesOf } from "blockdb/src/verifier/rows.js";
 import { CLAIMS, LIMITS, Refused, Unreadable } from "blockdb/verifier";
@@ -18,13 +19,20 @@ export { contents, keyOf, stored } from "./values.js";
  */
 
 /**
- * Who has checked, and what it has found around the data. "itself": the file, with its own keys. Otherwise a page with the
- * reader's keys, and the file's HTML is that of a "release", "foreign" but sealed, or "changed" since it was sealed.
+ * Says who checked an evidence file, and how far the file's HTML can be trusted. "itself" means that the file checked
+ * itself with its own keys. The other values come from a separate page with the reader's keys:
+ * - "release": the HTML is that of a known release.
+ * - "foreign": the HTML is as sealed, but unknown.
+ * - "changed": the HTML was modified after sealing.
  *
  * @typedef {"itself" | "release" | "foreign" | "changed"} Check
  */
 
-/** @param {Evidence} evidence */
+/**
+ * Returns the document title for an evidence file, without control characters.
+ *
+ * @param {Evidence} evidence
+ */
 export function titleOf({ table, key, question }) {
   const name = ["Evidence", table, question ? SUBJECTS[question.kind] : (textOf(key) ?? hexOf(key))]
     .filter(Boolean)
@@ -33,7 +41,7 @@ export function titleOf({ table, key, question }) {
 }
 
 /**
- * A list of names and what belongs to them. A row without contents is left out.
+ * Renders pairs of label and content as a definition list. A pair with falsy content is omitted.
  *
  * @param {[string, unknown][]} rows
  */
@@ -44,7 +52,8 @@ export function factsOf(rows) {
 }
 
 /**
- * Only a check that has failed makes something "not valid".
+ * Renders an error from the verifier. A failed check is shown as "Not valid". Any other error, such as unreadable
+ * input, is shown as "could not be checked".
  *
  * @param {unknown} problem
  * @param {"h1" | "h2"} [heading]
@@ -77,7 +86,11 @@ const FOREIGN = html`<section class="outcome doubtful" role="alert">
 
 const TONES = { tick: "valid", signed: "partly", old: "partly", open: "doubtful" };
 
-/** @type {(evidence: Evidence, agreement: unknown) => unknown} The style draws the tick. */
+/**
+ * Renders the verdict's headline and claims. The headline's check mark is removed, because the style sheet draws it.
+ *
+ * @type {(evidence: Evidence, agreement: unknown) => unknown}
+ */
 function verdictView({ verdict: { mark, headline, claims } }, agreement) {
   return html`<section class="outcome ${TONES[mark]}" role="status">
     <h2>${stored(headline.replace(/^✓ /, ""))}</h2>
@@ -91,7 +104,12 @@ function verdictView({ verdict: { mark, headline, claims } }, agreement) {
   </section>`;
 }
 
-/** @param {Evidence} evidence It names the records outside the answer, and never repeats their values. */
+/**
+ * Renders a warning that the file contains records outside its query result. The warning lists their keys, never their
+ * values.
+ *
+ * @param {Evidence} evidence
+ */
 function disclosureOf({ revealedRecords: records }) {
   const values = records.reduce((sum, record) => sum + record.values, 0);
   return html`<section class="caution" role="alert">
@@ -104,7 +122,12 @@ function disclosureOf({ revealedRecords: records }) {
   </section>`;
 }
 
-/** @param {Evidence} evidence */
+/**
+ * Renders the warning that a file's check of itself can be forged, with the fingerprints of the keys that sealed the
+ * file.
+ *
+ * @param {Evidence} evidence
+ */
 function cautionOf({ parts }) {
   return html`<section class="caution">
     <h2>This file has checked itself, and a file can lie about its own check</h2>
@@ -122,7 +145,11 @@ function cautionOf({ parts }) {
   </section>`;
 }
 
-/** @param {Part} part */
+/**
+ * Renders the anchored checkpoints of one ledger, and how many of the file's entries each one covers.
+ *
+ * @param {Part} part
+ */
 function anchorsOf({ anchors, revisions }) {
   const rows = anchors.map(({ checkpoint, accepted }) => {
     const later = revisions.filter(({ header }) => header.height >= checkpoint.size).length;
@@ -135,7 +162,11 @@ function anchorsOf({ anchors, revisions }) {
   return rows.length > 0 ? rows : "None in this file";
 }
 
-/** @param {Part} part */
+/**
+ * Renders the details of one ledger: its checkpoint, the key that sealed its data, and its anchors.
+ *
+ * @param {Part} part
+ */
 function ledgerOf(part) {
   const { shard, shards, head, signed, answer } = part;
   return html`<section class="ledger">
@@ -153,7 +184,12 @@ function ledgerOf(part) {
   </section>`;
 }
 
-/** @type {(evidence: Evidence, stories: import("./records.js").Story[]) => unknown} */
+/**
+ * Renders an evidence file that has whole histories instead of a query: a summary, the changed records, and the
+ * unchanged ones.
+ *
+ * @type {(evidence: Evidence, stories: import("./records.js").Story[]) => unknown}
+ */
 function historiesOf({ oneKey, complete }, stories) {
   const unchanged = oneKey ? [] : stories.filter(isUnchanged);
   const changed = stories.filter((story) => oneKey || !isUnchanged(story));
@@ -163,9 +199,12 @@ function historiesOf({ oneKey, complete }, stories) {
 }
 
 /**
+ * Renders the complete report on a checked evidence file.
+ *
  * @param {Evidence} evidence
  * @param {Check} check
- * @param {{name?: string, agreement?: unknown}} [given] the name of the file, and how it agrees with the reader's checkpoints
+ * @param {{name?: string, agreement?: unknown}} [given] the file's name, and a rendered note on how the file agrees
+ *     with the reader's own checkpoints
  */
 export async function reportOf(evidence, check, { name, agreement } = {}) {
   const { table, oneKey, key, parts, question } = evidence;

@@ -1,4 +1,4 @@
-// The summary of checked evidence: how many records it has, their totals, and who has changed what.
+// Renders the summary of an evidence file with whole histories: record counts, totals, changes and authors.
 
 import { isWithheld } from "blockdb/src/verifier/rows.js";
 import { html, nothing } from "lit-html";
@@ -14,11 +14,15 @@ const CHANGES_SHOWN = 10;
 const TOTALS_SHOWN = 12;
 const VERBS = ["Created", "Changed", "Deleted", "Erased"];
 
-/** A number in JSON, also in quotes, as a CSV import writes it. With a leading zero it is rather a code. */
+/**
+ * Matches a JSON number, also in quotes, as a CSV import writes it. Digits with a leading zero do not match, because
+ * they are more likely a code than an amount.
+ */
 const AMOUNT = /^"?(-?(?:0|[1-9]\d{0,99}))(?:\.(\d{1,100}))?(?:e([+-]?\d\d?))?"?$/i;
 
 /**
- * The amounts in each field of some values. An amount is its units, divided by 10 to the power of its scale.
+ * Collects the amounts in the top-level fields of JSON values, by field name. Each amount is the exact decimal `units`
+ * / 10^`scale`.
  *
  * @param {(Uint8Array | null)[]} values
  */
@@ -37,10 +41,10 @@ function amountsIn(values) {
 }
 
 /**
- * An exact sum. It says so if some records have no amount, or if their values are withheld.
+ * Renders the exact sum of a field's amounts, with a note if some records lack the amount or have a withheld value.
  *
  * @param {{units: bigint, scale: number}[]} amounts
- * @param {Story["revisions"]} revisions one of each record
+ * @param {Story["revisions"]} revisions one revision of each record that the sum is over
  */
 function sumOf(amounts, revisions) {
   const [records, withheld] = [revisions.length, revisions.filter(isWithheld).length];
@@ -53,7 +57,12 @@ function sumOf(amounts, revisions) {
     ${withheld > 0 ? html`<b>Incomplete: ${counted(withheld, "value")} withheld</b>` : nothing}`;
 }
 
-/** @param {Story[]} stories */
+/**
+ * Renders two sums for each numeric field: over the first revisions of all records, and over the last revisions of the
+ * records that still exist.
+ *
+ * @param {Story[]} stories
+ */
 function totalsOf(stories) {
   const oldest = stories.map(({ revisions }) => revisions[0]);
   const newest = stories
@@ -74,7 +83,7 @@ function totalsOf(stories) {
 }
 
 /**
- * The writes and the erasures of a record.
+ * Returns the writes of a record in order. An erased write is followed by its erasure.
  *
  * @param {Story} story
  */
@@ -86,7 +95,11 @@ function eventsOf({ part, revisions }) {
   });
 }
 
-/** @param {Events} events */
+/**
+ * Renders a table of how many creations, updates, deletions and erasures each author made.
+ *
+ * @param {Events} events
+ */
 function authorsOf(events) {
   /** @type {Map<string, {name: unknown, counts: number[]}>} */
   const authors = new Map();
@@ -103,7 +116,12 @@ function authorsOf(events) {
   return tableOf("Authors", ["Author", ...VERBS], rows, (i) => (i ? "number" : ""));
 }
 
-/** @param {Events} events */
+/**
+ * Renders the most notable changes: deletions and erasures first, then the others, each newest first. A record's first
+ * write is not a change.
+ *
+ * @param {Events} events
+ */
 function changesOf(events) {
   const rank = (/** @type {Events[number]} */ { verb }) => Number(verb === "Deleted" || verb === "Erased");
   const changes = events
@@ -123,6 +141,8 @@ function changesOf(events) {
 }
 
 /**
+ * Renders the summary of the given records.
+ *
  * @param {Story[]} stories
  * @param {boolean} complete whether it is proved that no revision is missing
  */

@@ -1,28 +1,36 @@
-// Shows stored bytes. They stay text, nothing in them is invisible, and they cannot reorder the text around them.
+// Renders keys and values, which are untrusted bytes. They are never interpreted as markup, their invisible characters
+// are shown as code points, and they cannot reorder the surrounding text (bidi isolation).
 
 import { html, nothing } from "lit-html";
 
 const SHOWN_CHARACTERS_MAX = 10_000;
 const SHOWN_BYTES_MAX = 256;
 const HIDDEN = /((?![\n\t])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}])/u;
-/** A date or a number that stands by itself. A number with more digits than any amount must still fit on the page. */
+/**
+ * Matches a date or number that is not part of a longer word. Numbers are limited to 30 characters, so that a longer
+ * one can still wrap to fit the page.
+ */
 const AMOUNT = /((?<![\w./-])(?:\d{4}-\d\d-\d\d|-?\d[\d.,']{0,28}\d)(?![\w/-]))/;
 const TOKEN = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s"{}[\],:]+/g;
 
-/** Such as "1 record" or "1,200 records". */
+/** Formats a count with its noun, such as "1 record" or "1,200 records". */
 export const counted = (/** @type {number} */ number, /** @type {string} */ one, many = `${one}s`) =>
   `${number.toLocaleString("en")} ${number === 1 ? one : many}`;
 
 export const hexOf = (/** @type {Uint8Array} */ bytes) =>
   Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 
-/** @param {number} micros since the Unix epoch */
+/**
+ * Formats a time to the second, such as "2026-06-30 23:59:59 UTC".
+ *
+ * @param {number} micros since the Unix epoch
+ */
 export function timeOf(micros) {
   return new Date(Math.floor(micros / 1000)).toISOString().slice(0, 19).replace("T", " ") + " UTC";
 }
 
 /**
- * Bytes as text; undefined if they are binary data.
+ * Decodes bytes as UTF-8. Returns undefined for binary data: invalid UTF-8, or text with a NUL character.
  *
  * @param {Uint8Array} bytes
  */
@@ -35,11 +43,20 @@ export function textOf(bytes) {
   }
 }
 
-/** @param {string} text An amount that breaks at the end of a line reads as two. */
+/**
+ * Marks the amounts and dates in a string, so that the style sheet can keep each on one line. A wrapped amount would
+ * read as two.
+ *
+ * @param {string} text
+ */
 const withWholeAmounts = (text) =>
   text.split(AMOUNT).map((piece, i) => (i % 2 ? html`<span class="amount">${piece}</span>` : piece));
 
-/** @param {string} text */
+/**
+ * Renders an untrusted string in bidi isolation, with its invisible characters shown as code points.
+ *
+ * @param {string} text
+ */
 export function stored(text) {
   const code = (/** @type {string} */ one) => (one.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0");
   const pieces = text
@@ -48,13 +65,21 @@ export function stored(text) {
   return html`<bdi class="stored">${pieces}</bdi>`;
 }
 
-/** @param {Uint8Array} key */
+/**
+ * Renders a key as text, or in hex if it is binary.
+ *
+ * @param {Uint8Array} key
+ */
 export function keyOf(key) {
   const text = textOf(key);
   return text === undefined ? html`<span class="code">hex</span> ${stored(hexOf(key))}` : stored(text);
 }
 
-/** @param {Uint8Array} bytes */
+/**
+ * Offers a value to the user as a file download.
+ *
+ * @param {Uint8Array} bytes
+ */
 function save(bytes) {
   const link = document.createElement("a");
   link.href = URL.createObjectURL(new Blob([bytes.slice()], { type: "application/octet-stream" }));
@@ -64,10 +89,10 @@ function save(bytes) {
 }
 
 /**
- * A value as it is stored. Of a long one it shows the beginning, and says so.
+ * Renders a raw value as text or hex. A long value is truncated, with a note and a button to save all of it.
  *
  * @param {Uint8Array} bytes
- * @param {boolean} [alwaysSavable] whether a short text has the button too
+ * @param {boolean} [alwaysSavable] whether to show the Save button even for text that is displayed in full
  */
 export function contents(bytes, alwaysSavable = false) {
   const text = textOf(bytes);
@@ -89,8 +114,8 @@ export function contents(bytes, alwaysSavable = false) {
 }
 
 /**
- * The fields of a JSON object, each with its JSON text. So numbers keep all their digits. Undefined for any other value, and
- * for one that fields would show wrongly.
+ * Splits a JSON object into its top-level fields. Each maps to its JSON text, so that numbers keep all their digits.
+ * Returns undefined for any other value, and for an object that is empty, too long, or has a duplicate field name.
  *
  * @param {Uint8Array | null} bytes
  */
@@ -121,7 +146,8 @@ export function fieldsOf(bytes) {
 }
 
 /**
- * A string keeps its quotes if it could be taken for something else without them.
+ * Renders a field's JSON value. A string loses its quotes, unless it would then look like another JSON type, be empty,
+ * or begin or end with white space.
  *
  * @param {string} json
  */

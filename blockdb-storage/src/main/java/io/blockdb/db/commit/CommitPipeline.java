@@ -137,15 +137,15 @@ final class CommitPipeline {
         final @Nullable Thread thread;
 
         /** The callback that receives the result of an asynchronous batch; null for a synchronous one. */
-        final @Nullable CommitCallback taker;
+        final @Nullable CommitCallback callback;
         /** The {@link Timings#now} at which hashing of the batch began. */
-        final long begun;
+        final long startedAt;
 
         /** The {@link Timings#now} at which hashing of the batch ended, and its time in the queue began. */
-        final long handedIn;
+        final long hashedAt;
 
         /** The executor that runs the callback of an asynchronous batch; null for a synchronous one. */
-        final @Nullable Executor answers;
+        final @Nullable Executor callbackExecutor;
 
         /** The number of keys that the batch claims in unique indexes. Set before the batch joins the queue. */
         int claims;
@@ -174,12 +174,12 @@ final class CommitPipeline {
                 @Nullable CommitCallback callback,
                 @Nullable Executor callbackExecutor,
                 Timings timings) {
-            this.begun = timings.now();
+            this.startedAt = timings.now();
             this.batch = batch.prepare();
-            this.handedIn = timings.record(Timings.Stage.HASH, begun);
+            this.hashedAt = timings.record(Timings.Stage.HASH, startedAt);
             this.thread = thread;
-            this.taker = callback;
-            this.answers = callbackExecutor;
+            this.callback = callback;
+            this.callbackExecutor = callbackExecutor;
         }
 
         boolean isDone() {
@@ -454,7 +454,7 @@ final class CommitPipeline {
         }
         List<Batch> batches = new ArrayList<>(group.size());
         for (PendingBatch pending : group) {
-            timings.record(Timings.Stage.QUEUE, pending.handedIn);
+            timings.record(Timings.Stage.QUEUE, pending.hashedAt);
             batches.add(pending.batch);
         }
         groupsInFlight.incrementAndGet();
@@ -535,7 +535,7 @@ final class CommitPipeline {
         for (int i = 0; i < group.size(); i++) {
             Outcome outcome = outcomes.get(i);
             PendingBatch pending = group.get(i);
-            timings.record(Timings.Stage.TOTAL, pending.begun);
+            timings.record(Timings.Stage.TOTAL, pending.startedAt);
             if (outcome instanceof Outcome.Committed committed) {
                 answer(pending, committed.commit(), null);
             } else if (outcome instanceof Outcome.Refused refused) {
@@ -559,8 +559,8 @@ final class CommitPipeline {
         pending.commit = commit;
         pending.failure = failure;
         Thread thread = pending.thread;
-        CommitCallback callback = pending.taker;
-        Executor callbackExecutor = pending.answers;
+        CommitCallback callback = pending.callback;
+        Executor callbackExecutor = pending.callbackExecutor;
         if (callback != null && callbackExecutor != null) {
             runCallback(callback, commit, failure, callbackExecutor);
         } else if (thread != Thread.currentThread()) {

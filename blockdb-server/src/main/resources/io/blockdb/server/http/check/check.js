@@ -1,4 +1,5 @@
-// The page that checks an evidence file, a receipt or a bundle, with keys and checkpoints that the user gives.
+// The script of the /check page, which verifies an evidence file, a receipt or a bundle in the browser, against public
+// keys and checkpoints that the user supplies.
 
 import { failureOf, reportOf, stored } from "blockdb/report";
 import {
@@ -28,30 +29,46 @@ const part = (/** @type {string} */ id) => /** @type {HTMLInputElement} */ (docu
 const [result, threshold, proofField, keyField] = [part("result"), part("threshold"), part("receipt"), part("key")];
 const example = proofField.placeholder;
 
-/** The text of the evidence file that was chosen. It is too long for the field, and must not be changed. */
+/**
+ * The text of the chosen evidence file, or empty. It is kept outside the text area, because it is too long for that and
+ * must not be altered.
+ */
 let evidenceFile = "";
 let evidenceName = "";
 
-/** @type {Map<string, import("blockdb/src/verifier/kept.js").Kept & {name: string}>} The optional files, by their texts. */
+/**
+ * The optional checkpoint and consistency proof files that the user has added, parsed, and keyed by the file's text.
+ * @type {Map<string, import("blockdb/src/verifier/kept.js").Kept & {name: string}>}
+ */
 const keptFiles = new Map();
 
-/** Counts the changes of the result, so that a slow check cannot replace a later one. */
+/** Incremented whenever the result area is redrawn, so that a slow check cannot overwrite a later result. */
 let turn = 0;
 
 const isHtml = (/** @type {string} */ text) => /^\s*</.test(text);
 const isGrowth = (/** @type {string} */ text) => /^[>\s]*\{"old_size"/.test(text);
 const isKept = (/** @type {string} */ text) => isGrowth(text) || savedNotes(text).length > 0;
 
-/** @param {string} text A key begins with neither a brace nor a tag. */
+/**
+ * Returns whether the text is JSON or HTML, and therefore a file to check rather than a public key.
+ * @param {string} text
+ */
 const isProof = (text) => /^[>\s]*[{<]/.test(text);
 
-/** @param {string} text A policy, the key of a witness, which has type 4, or the certificates of time stamps. */
+/**
+ * Returns whether the text is a witness policy, a witness's public key (key type 4) or time-stamping certificates. This
+ * page supports none of them.
+ * @param {string} text
+ */
 const namesEndorsers = (text) =>
   !isProof(text) && /^\s*(witness|quorum) |\+[0-9a-f]{8}\+B[A-P]\S{42}|BEGIN CERTIFICATE/m.test(text);
 const NO_WITNESSES =
   "This page checks no witnesses and no time stamps: run 'blockdb-cli check' with --witnesses or --stamp-ca";
 
-/** @param {unknown} [view] */
+/**
+ * Renders a template in the result area, or clears that area if there is no template.
+ * @param {unknown} [view]
+ */
 function show(view) {
   turn++;
   result.replaceChildren();
@@ -60,7 +77,10 @@ function show(view) {
   }
 }
 
-/** @type {(text: string, name: string) => void} */
+/**
+ * Makes the text the file to check. JSON goes into the text area, and an evidence file into `evidenceFile`.
+ * @type {(text: string, name: string) => void}
+ */
 function putProof(text, name) {
   evidenceFile = isHtml(text) ? text : "";
   evidenceName = name;
@@ -75,7 +95,10 @@ function putKey(text) {
   keysChanged();
 }
 
-/** @type {typeof putProof} */
+/**
+ * Parses a file with checkpoints or consistency proofs, and adds it to `keptFiles`.
+ * @type {typeof putProof}
+ */
 function putKept(text, name) {
   if (!isKept(text)) {
     throw new Unreadable(`${name} is neither a checkpoint nor a consistency proof`);
@@ -107,9 +130,13 @@ function listKept() {
 
 const checkIfReady = () => ((evidenceFile || proofField.value) && keyField.value ? check() : show());
 
-/** @type {typeof putProof} Puts a dropped text where it belongs. */
+/**
+ * Takes dropped text as the file to check or as public keys, depending on its content.
+ * @type {typeof putProof}
+ */
 function place(text, name) {
-  // The giver of the file also sends proofs. Keys under such a name must not replace the trusted ones.
+  // Whoever supplied the file to check also supplies consistency proofs. Keys in a file that is named like such a proof
+  // must not replace the keys that the user trusts.
   if (!isProof(text) && ![text.trim().replaceAll("\r\n", "\n"), ""].includes(keyField.value.trim())) {
     throw new Unreadable(`${name} would replace your keys. If you want that, empty their field first`);
   }
@@ -117,8 +144,10 @@ function place(text, name) {
 }
 
 /**
+ * Reads chosen or dropped files, and runs the check once both a proof and keys are present. Shows any error in the
+ * result area.
  * @param {File[]} files
- * @param {typeof putProof} put
+ * @param {typeof putProof} put receives each file that is neither a checkpoint nor a consistency proof
  */
 async function take(files, put) {
   show();
@@ -139,7 +168,8 @@ async function take(files, put) {
     if (endorsers) {
       throw new Unreadable(`${endorsers[1]} cannot be used here. ${NO_WITNESSES}`);
     }
-    // Otherwise the verdict on the last one would seem to be about all.
+    // Accept at most one file to check and one key file. Otherwise the verdict on the last file would seem to cover all
+    // of them.
     const others = texts.filter(([text]) => !isKept(text));
     if (new Set(others.map(([text]) => isProof(text))).size < others.length) {
       throw new Unreadable(
@@ -155,7 +185,10 @@ async function take(files, put) {
   }
 }
 
-/** The keys of each signer in the field. A key list may be half typed, and the check reports that. */
+/**
+ * Returns the public keys in the key field, grouped by signer. Returns none for a malformed (perhaps half-typed) key
+ * list, which the check itself reports.
+ */
 function typedKeys() {
   try {
     return keysIn(keyField.value);
@@ -164,7 +197,9 @@ function typedKeys() {
   }
 }
 
-/** Asks how many signers are needed if each ledger has several. */
+/**
+ * Shows the field for the required number of signers, but only if the entered keys give every ledger several signers.
+ */
 function keysChanged() {
   const counts = new Map();
   for (const keys of typedKeys()) {
@@ -180,11 +215,14 @@ function keysChanged() {
   }
 }
 
-/** @typedef {{size: number}[]} Link two states of a ledger that a check has compared */
+/**
+ * A pair of states of one ledger, each given by its block count, that a check has compared for consistency.
+ * @typedef {{size: number}[]} Link
+ */
 
 /**
- * Names what the reader has given, and the check has not used.
- *
+ * Returns notices about input that the check has ignored: consistency proofs that fit none of the `links`, and
+ * cosignatures on the user's checkpoints.
  * @param {Link[]} links
  */
 function unusedOf(links) {
@@ -201,9 +239,10 @@ function unusedOf(links) {
 }
 
 /**
- * One sentence for each of the reader's checkpoints. A recent one does not replace that of the closing.
- *
- * @param {{origin: string, size: number}} head which `compareKept` has accepted
+ * Returns one sentence for each of the user's checkpoints of the ledger, saying up to which block the checked file
+ * agrees with it. All are listed, because a recent checkpoint is no substitute for the one saved when the books were
+ * closed.
+ * @param {{origin: string, size: number}} head the checked file's checkpoint, which `compareKept` has accepted
  * @param {string} subject
  */
 function agreementOf(head, subject) {
@@ -217,7 +256,11 @@ function agreementOf(head, subject) {
   );
 }
 
-/** @param {Link[]} links gets what the check compares */
+/**
+ * Verifies the evidence file, bundle or receipt in the form, and returns the template of the result. Throws if the
+ * input is unreadable or invalid.
+ * @param {Link[]} links receives each pair of ledger states that the check compares
+ */
 async function checked(links) {
   const text = evidenceFile || proofField.value;
   if (text.trim() === "") {
@@ -225,7 +268,10 @@ async function checked(links) {
   }
   const files = [...keptFiles.values()];
   const kept = { checkpoints: files.flatMap((file) => file.checkpoints), proofs: files.flatMap((file) => file.proofs) };
-  /** @type {Set<string>} What retired keys leave open. */
+  /**
+   * The reasons why signatures by retired keys are inconclusive. The verifier adds them.
+   * @type {Set<string>}
+   */
   const unproved = new Set();
   const given = await trusted().catch((problem) => {
     throw new Unreadable(problem.message);
@@ -276,8 +322,8 @@ async function trusted() {
 }
 
 /**
- * What replaces the verdict on a receipt or a bundle that rests on a retired key.
- *
+ * Returns the warning that replaces the verdict if a receipt or bundle depends on a retired key's signature alone.
+ * Returns undefined if `unproved` is empty.
  * @param {Set<string>} unproved
  */
 function doubtOf(unproved) {
@@ -345,6 +391,7 @@ addEventListener("drop", (event) => {
     take([new File([event.dataTransfer?.getData("text") ?? ""], "Dropped text")], place);
   }
 });
+// The Web Crypto API exists only in a secure context.
 if (!globalThis.crypto?.subtle) {
   part("unable").textContent =
     "Browsers offer their cryptography only to pages from HTTPS, from localhost and from files. Save this page and open the" +

@@ -1,4 +1,4 @@
-// Shows what a receipt or a bundle proves.
+// Templates that show the facts proved by a verified receipt or bundle.
 
 import { authorInWords, contents, factsOf, keyOf, stored } from "blockdb/report";
 import { html, nothing } from "lit-html";
@@ -8,10 +8,13 @@ import { html, nothing } from "lit-html";
  * @typedef {Awaited<ReturnType<typeof import("blockdb/verifier").checkBundle>>} Parts
  */
 
-/** Of a larger transaction, only the first entries in each ledger are listed. */
+/** The maximum number of a transaction's entries that are listed for each ledger. */
 const SHOWN_ENTRIES_MAX = 1000;
 
-/** @param {number} micros since the Unix epoch */
+/**
+ * Formats a timestamp in UTC, with microsecond precision.
+ * @param {number} micros microseconds since the Unix epoch
+ */
 function moment(micros) {
   const fraction = String(micros % 1_000_000).padStart(6, "0");
   return new Date(Math.floor(micros / 1000)).toISOString().replace("T", " ").slice(0, 20) + fraction + " UTC";
@@ -21,10 +24,11 @@ const signedBy = (/** @type {number} */ count) => `by ${count} ${count === 1 ? "
 const authorOf = (/** @type {Proved} */ { author }) => (author ? authorInWords(author) : "not recorded");
 
 /**
- * @param {string} proved
- * @param {string} limits
+ * Renders a verdict, followed by a list of facts.
+ * @param {string} proved a sentence that says what is proved
+ * @param {string} limits a sentence that says what is not proved
  * @param {[string, unknown][]} facts
- * @param {unknown} doubt replaces the verdict
+ * @param {unknown} doubt a warning to show instead of the verdict, or undefined
  */
 function shown(proved, limits, facts, doubt) {
   return html`<article class="report">
@@ -40,9 +44,11 @@ function shown(proved, limits, facts, doubt) {
 }
 
 /**
+ * Renders the result of checking a receipt.
  * @param {Proved} proved
- * @param {unknown} doubt replaces the verdict
- * @param {unknown} agreement with the reader's checkpoint, if there is one
+ * @param {unknown} doubt a warning to show instead of the verdict, or undefined
+ * @param {unknown} agreement the sentences that compare the receipt with the user's checkpoints; false if the user gave
+ *     none
  */
 export function receiptOf(proved, doubt, agreement) {
   const { header, checkpoint, value } = proved;
@@ -70,7 +76,10 @@ export function receiptOf(proved, doubt, agreement) {
   );
 }
 
-/** @param {Parts[number]} part */
+/**
+ * Renders a transaction's writes in one ledger.
+ * @param {Parts[number]} part
+ */
 function writesOf({ outcome, entries, first }) {
   const listed = entries
     .slice(0, SHOWN_ENTRIES_MAX)
@@ -85,8 +94,9 @@ function writesOf({ outcome, entries, first }) {
 }
 
 /**
+ * Renders the result of checking a transaction's bundle.
  * @param {Parts} parts
- * @param {unknown} doubt replaces the verdict
+ * @param {unknown} doubt a warning to show instead of the verdict, or undefined
  */
 export function transactionOf(parts, doubt) {
   const commit = parts[0].outcome;

@@ -1,4 +1,5 @@
-// Loads the entries of all tables, the newest first. The server chooses them, and a receipt proves each one.
+// Loads the audit trail of all tables, newest entry first. The server selects the entries, and the browser verifies
+// each one by its receipt.
 
 import { fetchAllChanges, fetchChanges } from "./change-export.js";
 import { withWarnings } from "./change-search.js";
@@ -17,7 +18,10 @@ const SHOWN_AT_ONCE = 25;
 const WITHOUT_RULES =
   "Administrative changes were not searched, because a member cannot list them now. It may need an upgrade.";
 
-/** @param {import("./proofs.js").Checked} checked */
+/**
+ * Returns the value, expiry time and state that a row shows for a checked entry.
+ * @param {import("./proofs.js").Checked} checked
+ */
 const shownOf = ({ revision: { value = null, withheld, expiresAt } }) => ({
   value,
   expiresAt,
@@ -25,8 +29,8 @@ const shownOf = ({ revision: { value = null, withheld, expiresAt } }) => ({
 });
 
 /**
- * Replaces what the server has listed with what the receipts say.
- *
+ * Builds a row of the audit trail from a change that the server listed. The row takes its values, author and time from
+ * receipts, and its check fails if those contradict the listing.
  * @param {Page} page
  * @param {Change} change
  * @param {boolean} showsValue
@@ -69,14 +73,15 @@ export async function activityRow(page, change, showsValue) {
   return { change, check, step: { ...event, author, authorName, timestamp, ...values } };
 }
 
+/** The incrementally loaded result of a search in the audit trail. */
 export class ActivityList {
   /** @type {ActivityRow[]} */
   rows = [];
   more = true;
-  /** How many entries of the period the server has passed, and how many are left. */
+  /** The number of the period's entries that the server has examined so far. `remaining` counts the others. */
   examined = 0;
   remaining = 0;
-  /** How many entries of bookkeeping it has left out. */
+  /** The number of bookkeeping entries (the stored positions of connectors and relays) that the server has omitted. */
   hidden = 0;
   gaps = new Gaps();
   /** @type {import("./change-search.js").Notes} */
@@ -96,12 +101,16 @@ export class ActivityList {
     this.#wanted = page.lengths.get("activity") ?? SHOWN_AT_ONCE;
   }
 
-  /** Whether the search has neither filled the page nor reached its end. */
+  /** Whether the search should continue: it has fewer rows than wanted, and has not reached its end. */
   get isShort() {
     return this.more && this.rows.length < this.#wanted;
   }
 
-  /** @param {number} pageSize While a cluster is upgraded, its older members can search only the records. */
+  /**
+   * Fetches the next page. If a search that includes administrative changes fails with 503 on its first page, retries
+   * without them: during a rolling upgrade, older members can search only records.
+   * @param {number} pageSize
+   */
   async #fetch(pageSize) {
     const ask = () => fetchChanges(this.#page, "activity", { ...this.#question, pageSize });
     return ask().catch((error) => {
@@ -115,7 +124,9 @@ export class ActivityList {
     });
   }
 
-  /** Asks the server once. It answers after a bounded amount of work, perhaps without a row. */
+  /**
+   * Sends one request, and appends the resulting rows. The server limits its work per request, so there may be none.
+   */
   async advance() {
     const page = this.#page;
     this.#wanted += this.isShort ? 0 : SHOWN_AT_ONCE;
@@ -135,7 +146,7 @@ export class ActivityList {
     this.hidden += answer.countIfAny("hidden") ?? 0;
   }
 
-  /** The rows and all that follow them, as the server lists them. */
+  /** Returns all changes that match the search, loaded or not, as the server lists them and without proofs. */
   all = () => {
     const begun = { changes: this.rows.map(({ change }) => change), cursor: this.#question.cursor };
     return fetchAllChanges(this.#page, "activity", this.#question, begun, (warnings) => {

@@ -1,4 +1,4 @@
-// Who did what, across all tables.
+// The Activity page: the audit trail of all tables, which shows who changed what.
 
 import { ActivityList } from "./activity-list.js";
 import { changeTotals, csvButton } from "./change-export.js";
@@ -15,7 +15,10 @@ import { counted, digits, explained } from "./text.js";
 
 /** @typedef {import("./page.js").Page} Page */
 
-/** The filters offer the fields of so many tables, and those of the first rows. */
+/**
+ * The maximum number of tables that are sampled for field names to offer in filters. Fields of the first result rows
+ * are offered too.
+ */
 const TABLES_SAMPLED = 20;
 
 /** @type {(page: Page, row: import("./activity-list.js").ActivityRow) => unknown} */
@@ -27,7 +30,10 @@ const rowView = ({ user }, { change, step, check }) => html`<li>
   <ol>${stepView(step, user.reads(change.table))}</ol>
 </li>`;
 
-/** @param {import("./activity-list.js").ActivityRow} row */
+/**
+ * Renders the row of an administrative change, such as a change of permissions or table settings.
+ * @param {import("./activity-list.js").ActivityRow} row
+ */
 const ruleView = ({ change, step, check }) => html`<li class="rule">
   <div class="row">${check.sign()}<p class="soft">Administrative change</p></div>
   <ol><li><p>${byAuthor(step)} ${time(step.timestamp)}</p><p>${stored(change.description ?? "", 2000)}</p></li></ol>
@@ -40,9 +46,8 @@ const hiddenView = (params, count) => html`<p class="soft">
 </p>`;
 
 /**
- * Goes on searching until the page is full, and returns the view of the progress. One button stops and continues, so it keeps
- * the focus.
- *
+ * Continues the search in the background until the page is full, and returns a function that renders its progress. A
+ * single button both stops and resumes the search, so that it keeps the keyboard focus.
  * @param {Page} page
  * @param {ActivityList} list
  */
@@ -72,7 +77,10 @@ function keepSearching(page, list) {
   </p>`;
 }
 
-/** @param {URLSearchParams} params */
+/**
+ * Converts the URL's parameters to the query for the audit trail.
+ * @param {URLSearchParams} params
+ */
 function activityQuestion(params) {
   const question = questionOf(params);
   const kinds = question.kinds?.filter((kind, _, all) => kind !== "expired" || all.length === 1);
@@ -80,7 +88,11 @@ function activityQuestion(params) {
   return { ...question, kinds, reference, keyContains };
 }
 
-/** @type {(page: Page, list: ActivityList, names: string[]) => unknown} Changes of rights and rules have no evidence file. */
+/**
+ * Renders the button that saves an evidence file for the list. Returns undefined if the user sees no table, or lists
+ * only administrative changes, for which no evidence file exists.
+ * @type {(page: Page, list: ActivityList, names: string[]) => unknown}
+ */
 function evidenceOf(page, list, names) {
   const { table, ...asked } = activityQuestion(page.params);
   const question = { ...asked, question: /** @type {const} */ ("log"), sum: searchOf(queryOf(page.params)).sum };

@@ -17,7 +17,11 @@ const REASON = html`<label>Reason <input name="reason" required /></label>`;
 /** @param {string | Uint8Array} prefix */
 const keysOf = (prefix) => (prefix.length > 0 ? html`keys that begin with “${stored(prefix, 60)}”` : "all keys");
 
-/** @type {(page: Page) => Form["done"]} A database that this one continues needs the same change. */
+/**
+ * Returns a form's `done` callback that shows the response's warnings. They remind the admin to repeat the change in
+ * the earlier database that this database continues.
+ * @type {(page: Page) => Form["done"]}
+ */
 const remind = (page) => (answer) => {
   const { warnings = [] } = /** @type {{warnings?: string[]}} */ (answer);
   if (warnings.length > 0) {

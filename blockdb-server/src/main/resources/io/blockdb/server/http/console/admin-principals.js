@@ -69,8 +69,8 @@ const principalForm = (page, tables, { passwords, oidc }) => ({
 });
 
 /**
- * The name of a principal, and what tells it from others of single sign-on.
- *
+ * Returns a principal's name, followed by its single sign-on group or subject if it has one, to distinguish equal
+ * names.
  * @param {Principal} principal
  */
 const fullName = ({ name, subject, claim, group }) =>

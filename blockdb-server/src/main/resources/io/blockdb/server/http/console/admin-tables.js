@@ -1,4 +1,5 @@
-// The page on which an admin creates tables and changes their rules.
+// The page on which an admin creates tables and changes their settings, which the console calls rules: state proofs,
+// erasability, constraint and retention.
 
 import { adminCard, adminHeading, change, formButton } from "./admin.js";
 import { html } from "./lit/lit-html.js";
@@ -23,7 +24,10 @@ const POLICIES = [
 const periodField = (label, name, period = "") =>
   html`<label>${label} <input name=${name} value=${period} pattern="[0-9]+[ydhs]" title="A period such as 10y, 90d or 12h" /></label>`;
 
-/** @param {string} condition a field of a form has no line breaks */
+/**
+ * Replaces a constraint's line breaks with spaces, because an input element cannot hold line breaks.
+ * @param {string} condition
+ */
 const oneLine = (condition) => condition.replace(/[\r\n]/g, " ");
 
 /** @param {Partial<Table>} table */
@@ -35,8 +39,8 @@ const ruleFields = ({ proved = false, erasable = false, keep, erase_after, requi
   <p class="soft">Write periods like 10y or 90d. An empty field means no rule.</p>`;
 
 /**
- * The rules in which a form differs from a table.
- *
+ * Returns the table settings that the form changes; unchanged settings are undefined. Throws if the form removes a
+ * retention period.
  * @param {import("./admin.js").Field} field
  * @param {Partial<Table>} table
  */
@@ -55,7 +59,10 @@ function changedRules(field, { proved = false, erasable = false, keep = "", eras
   };
 }
 
-/** @param {ReturnType<typeof changedRules>} rules */
+/**
+ * Returns warnings about the irreversible effects of changed table settings. Those that do not apply are falsy.
+ * @param {ReturnType<typeof changedRules>} rules
+ */
 const ruleWarnings = ({ erasable, keep, erase_after: period = "off" }) => [
   erasable === false && "Nobody can ever erase the values that are written from now on.",
   keep && `Nobody can erase a value during its first ${inWords(keep)}. This period can never be shortened.`,
@@ -63,7 +70,10 @@ const ruleWarnings = ({ erasable, keep, erase_after: period = "off" }) => [
     `Each value is erased after ${inWords(period)}, including a record’s latest value and the copy in the continuous backup. That cannot be undone.`,
 ];
 
-/** @type {(page: Page, path: string, period: string) => Promise<unknown>} */
+/**
+ * Returns a warning that says how many values an `erase_after` period would erase immediately.
+ * @type {(page: Page, path: string, period: string) => Promise<unknown>}
+ */
 async function dueWarning({ db, signal }, path, period) {
   try {
     /** @type {{due: number, complete: boolean}} */
@@ -116,7 +126,10 @@ function alterForm(page, table) {
   };
 }
 
-/** @type {(page: Page, tables: Table[], allowed: boolean) => Form} */
+/**
+ * Returns the form that switches the implicit creation of tables on or off. `allowed` is the current setting.
+ * @type {(page: Page, tables: Table[], allowed: boolean) => Form}
+ */
 const implicitForm = (page, tables, allowed) => ({
   title: allowed ? "Refuse unknown tables" : "Allow unknown tables",
   verb: allowed ? "Refuse them" : "Allow them",

@@ -1,4 +1,5 @@
-// What the pages of an admin share. Every change is a form in a dialog, which asks before it does what cannot be undone.
+// Helpers shared by the admin pages. Every change is made through a form in a dialog, which asks for confirmation
+// before anything irreversible.
 
 import { html, nothing } from "./lit/lit-html.js";
 import { address } from "./page.js";
@@ -7,24 +8,26 @@ import { explained } from "./text.js";
 
 /**
  * @typedef {import("./page.js").Page} Page
- * @typedef {(name: string) => string} Field reads a field of the form
+ * @typedef {(name: string) => string} Field returns the value of the form field with the given name
  * @typedef {object} Form
  * @property {string} title
- * @property {string} verb such as "Create the table"
- * @property {string} [next] the first button of a form that always has a second step
- * @property {unknown} [content] the fields, or what the user must know
- * @property {(field: Field) => unknown[] | Promise<unknown[]>} [warnings] what cannot be undone. Unless all are falsy, the user
- *   must confirm them in a second step
+ * @property {string} verb the label of the submit button, such as "Create the table"
+ * @property {string} [next] the submit button's label in the first step, for a form that always has a confirmation step
+ * @property {unknown} [content] the form's fields, or an explanation for the user
+ * @property {(field: Field) => unknown[] | Promise<unknown[]>} [warnings] returns warnings about irreversible effects.
+ *     Unless all are falsy, the user must confirm them in a second step
  * @property {(field: Field) => Promise<unknown>} send
- * @property {(answer: unknown) => void} [done] gets the result of `send` when the page shows the change
+ * @property {(answer: unknown) => void} [done] receives the result of `send`, after the page has been reloaded
  */
 
-/** In milliseconds. Hashing a password is slow on purpose, and a rule needs every shard. */
+/**
+ * The timeout of an administrative request, in milliseconds. It is long because password hashing is deliberately slow,
+ * and because changing a table's settings involves every shard.
+ */
 const CHANGE_TIMEOUT = 60_000;
 
 /**
- * Sends a change. Leaving the page does not cancel it.
- *
+ * Sends a request that changes the database, with a long timeout. Leaving the page does not cancel the request.
  * @template [T=unknown]
  * @param {Page} page
  * @param {string} path
@@ -33,15 +36,23 @@ const CHANGE_TIMEOUT = 60_000;
  */
 export const change = (page, path, options) => page.db.request(path, { ...options, timeout: CHANGE_TIMEOUT });
 
-/** @param {string} warning as a server words it */
+/**
+ * Turns a server's warning into a sentence, with a capital letter and a full stop.
+ * @param {string} warning
+ */
 export const sentence = (warning) => `${warning.charAt(0).toUpperCase()}${warning.slice(1)}.`;
 
 /**
+ * Shows a form in a dialog. On submit, the dialog has the user confirm any warnings, sends the request, and reloads the
+ * page.
  * @param {Page} page
  * @param {Form} form
  */
 export function openForm(page, { title, verb, next = verb, content, warnings = () => [], send, done }) {
-  /** @type {{field: Field, warnings: unknown[]} | undefined} The input that the user is asked to confirm. */
+  /**
+   * The submitted input and its warnings during the confirmation step; otherwise undefined.
+   * @type {{field: Field, warnings: unknown[]} | undefined}
+   */
   let asked;
   let [busy, failure] = [false, ""];
   const submit = submitted(async (field) => {
@@ -72,7 +83,7 @@ export function openForm(page, { title, verb, next = verb, content, warnings = (
     asked = undefined;
     draw();
   };
-  // A double click, or a second Enter, must not confirm what nobody has read.
+  // A double click or a second Enter must not confirm warnings that the user has not yet read.
   const once = (/** @type {MouseEvent} */ event) => event.detail > 1 && event.preventDefault();
   const draw = () => {
     page.dialog(
@@ -98,11 +109,11 @@ export function openForm(page, { title, verb, next = verb, content, warnings = (
 }
 
 /**
- * The button that opens a form. In a row of a table it has a short label.
- *
+ * Renders the button that opens a form in a dialog.
  * @param {Page} page
  * @param {Form} form
- * @param {string} [label] the beginning of the form's title
+ * @param {string} [label] a short label for use in a table row, which must be the start of the form's title. Default:
+ *     the whole title
  */
 export const formButton = (page, form, label) =>
   html`<button type="button" class=${label ? "plain" : ""} aria-label=${form.title} aria-haspopup="dialog"
@@ -115,9 +126,10 @@ export const adminHeading = (
   ${tabs(current, { Principals: address("principals"), Tables: address("rules"), "Legal holds": address("holds") })}`;
 
 /**
+ * Renders a card with a table of items, such as principals. The last cell of each row holds the row's buttons.
  * @param {string} title
  * @param {unknown} button
- * @param {string[]} columns without the last one, which has the buttons
+ * @param {string[]} columns the column headings, except for the column of buttons
  * @param {unknown[][]} rows
  */
 export function adminCard(title, button, columns, rows) {

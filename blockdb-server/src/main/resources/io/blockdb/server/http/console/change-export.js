@@ -1,4 +1,4 @@
-// What an auditor takes away from a list of changes: the sums before and after, and CSV.
+// Fetches lists of changes without proofs, exports them as CSV, and sums a field before and after the changes.
 
 import { sumChanges } from "./client/change-sums.js";
 import { Fields, toBase64 } from "./client/codec.js";
@@ -19,11 +19,13 @@ import { SEARCH_TIMEOUT } from "./server.js";
 import { counted, digits, explained, grouped, textOf } from "./text.js";
 
 /**
- * @typedef {import("./client/index.js").RecordChange & {table: string, ledger?: string, sequence?: number, reason?: string,
- *   description?: string}} Change only an entry of the activity has a `sequence`, and only one of rights or rules a `description`
+ * @typedef {import("./client/index.js").RecordChange
+ *     & {table: string, ledger?: string, sequence?: number, reason?: string, description?: string}} Change only a
+ *     change from the audit trail has a `sequence`, and only an administrative change has a `description`
  * @typedef {Partial<ReturnType<typeof import("./change-search.js").questionOf>>
- *   & Pick<import("./client/index.js").ActivityOptions, "reference" | "keyContains" | "scope">
- *   & {cursor?: string, keysOnly?: boolean, hideBookkeeping?: boolean, pageSize?: number, onGaps?: import("./search.js").Gaps["note"]}} Question
+ *     & Pick<import("./client/index.js").ActivityOptions, "reference" | "keyContains" | "scope">
+ *     & {cursor?: string, keysOnly?: boolean, hideBookkeeping?: boolean, pageSize?: number,
+ *     onGaps?: import("./search.js").Gaps["note"]}} Question the query for a list of changes
  * @typedef {import("./page.js").Page} Page
  */
 
@@ -32,8 +34,8 @@ const FIELDS_MAX = 500;
 const EXCEL_CELL_MAX = 32_767;
 
 /**
- * One page of changes as the server gives it. Each value has a state, which tells an erased one from one that was left out.
- *
+ * Fetches one page of changes, without proofs. Each `before` and `after` entry gets a `state`, which distinguishes an
+ * erased value from one that the server omitted ("withheld").
  * @param {Page} page
  * @param {"diff" | "activity"} route
  * @param {Question} question
@@ -73,13 +75,14 @@ export async function fetchChanges(
 }
 
 /**
- * A whole list, also with the long values that the server leaves out of a page.
- *
+ * Fetches all pages of a list of changes, and the large values that the server omits from those pages. Throws if the
+ * list is too large for a browser.
  * @param {Page} page
  * @param {"diff" | "activity"} route
  * @param {Question} question
- * @param {{changes: Change[], cursor?: string}} [begun] the part that is already loaded
- * @param {(warnings: string[]) => void} [onWarnings] takes those of the pages after the first
+ * @param {{changes: Change[], cursor?: string}} [begun] the changes that are already loaded, and the cursor that
+ *     follows them
+ * @param {(warnings: string[]) => void} [onWarnings] receives the warnings of each page after the first
  */
 export async function fetchAllChanges(page, route, question, begun, onWarnings) {
   const all = [];
@@ -110,8 +113,8 @@ export async function fetchAllChanges(page, route, question, begun, onWarnings) 
 }
 
 /**
- * The lines of `blockdb-cli diff --fields '*'`, or for entries those of `blockdb-cli log`.
- *
+ * Returns the CSV header and rows for a list of changes. The columns are those of `blockdb-cli diff --fields '*'` or,
+ * for the audit trail, those of `blockdb-cli log`.
  * @param {Change[]} changes
  */
 function linesOf(changes) {
@@ -130,7 +133,8 @@ function linesOf(changes) {
     const isText = raw.every((bytes) => textOf(bytes) !== undefined);
     const [key, ...wholes] = raw.map((bytes) => (isText ? String(textOf(bytes)) : toBase64(bytes)));
     const place = [change.table, change.ledger, change.sequence, change.before?.sequence, change.reason];
-    // An erasure may be about an old value of a record that is still there.
+    // An erasure in the audit trail may concern an old value of a record that still exists, so do not report the record
+    // as absent.
     const absent = ofEntries && change.kind === "erased" ? "" : "absent";
     return [
       ...(ofEntries ? place.map((one) => String(one ?? "")) : []),
@@ -152,9 +156,10 @@ function linesOf(changes) {
 }
 
 /**
+ * Renders the button that downloads a list of changes as CSV.
  * @param {Page} page
  * @param {() => Promise<Change[]>} all
- * @param {string} name of the file
+ * @param {string} name the file name, without its extension
  */
 export function csvButton(page, all, name, label = "Download CSV") {
   const save = async () => {
@@ -169,7 +174,10 @@ export function csvButton(page, all, name, label = "Download CSV") {
   return action(page, label, save, { sign: "save" });
 }
 
-/** @type {(changes: Change[], field: string) => Promise<unknown>} The sums of one table. */
+/**
+ * Renders the sums of a field before and after the changes, which must all belong to one table.
+ * @type {(changes: Change[], field: string) => Promise<unknown>}
+ */
 async function sumsView(changes, field) {
   const { sums, gaps, currencies } = await sumChanges(changes, `${field}:number`);
   const repeats = new Set(changes.map(({ key }) => toBase64(key))).size < changes.length;
@@ -183,11 +191,11 @@ async function sumsView(changes, field) {
 }
 
 /**
- * Adds up in the background, and returns the view. Tables stay apart, because an invoice and its payment have the same amount.
- *
+ * Sums the field that the URL's `sum` parameter names, in the background, and returns a function that renders the
+ * totals. Each table is summed separately, so that an invoice and its payment, for example, are not counted twice.
  * @param {Page} page
  * @param {() => Promise<Change[]>} all
- * @param {import("./marks.js").Check} [check] what covers all these changes
+ * @param {import("./marks.js").Check} [check] the proof status of the whole list. Default: asserted by the server
  */
 export function changeTotals(
   page,

@@ -1,4 +1,4 @@
-// Loads the changes of a table between two moments, portion by portion, with their marks.
+// Loads the changes of one table between two points in time, page by page, together with their proof status.
 
 import { fetchAllChanges, fetchChanges } from "./change-export.js";
 import { withWarnings } from "./change-search.js";
@@ -15,16 +15,16 @@ import { principalsOf } from "./revisions.js";
  * @typedef {import("./page.js").Page} Page
  * @typedef {import("./proofs.js").Source} Source
  * @typedef {{value: Uint8Array | null, state?: string, expiresAt?: number}} Value
- * @typedef {Omit<RecordChange["events"][number], "entry"> & {entry?: Value, replaced?: Value}} Step an event, with the value
- *   before it if that is known
+ * @typedef {Omit<RecordChange["events"][number], "entry"> & {entry?: Value, replaced?: Value}} Step one event of a
+ *     record, with the value that it wrote and the value that it replaced, where known
  * @typedef {{change: RecordChange, steps: Step[], check: Check}} ChangeRow
  */
 
 const SHOWN_AT_ONCE = 25;
 
 /**
- * The events of a record with their values. A plain answer has only three of the values.
- *
+ * Returns a record's events, each with the value that it wrote and the value that it replaced. An unverified response
+ * contains only three values (`before`, `previous` and `after`), so the others are undefined.
  * @param {RecordChange} change
  */
 function stepsOf({ before, previous, after, events, eventCount }) {
@@ -43,7 +43,10 @@ export class ChangeList {
   more = false;
   /** @type {Check | undefined} */
   check;
-  /** @type {string | undefined} The name of the author that the question names, as well proved as the rows. */
+  /**
+   * The name of the author by whom the query filters. It is verified whenever the rows are.
+   * @type {string | undefined}
+   */
   authorName;
   /** @type {import("./change-search.js").Notes} */
   notes = { searched: "", warnings: [] };
@@ -66,10 +69,11 @@ export class ChangeList {
   }
 
   /**
+   * Creates a list, and loads its first rows.
    * @param {Page} page
    * @param {Question} question
-   * @param {{complete?: boolean, keeps?: (change: RecordChange) => boolean}} options `complete` proves that nothing is missing,
-   *   which reads every record of the range
+   * @param {{complete?: boolean, keeps?: (change: RecordChange) => boolean}} options `complete` requests a completeness
+   *     proof, which reads every record in the key range. `keeps` filters the changes in the browser
    */
   static open(page, question, { complete, keeps = () => true }) {
     return withProofs(page, async (source) => {
@@ -91,12 +95,18 @@ export class ChangeList {
     });
   }
 
-  /** @param {string[]} warnings of any page */
+  /**
+   * Adds the warnings of a result page to the list's notes, without duplicates.
+   * @param {string[]} warnings
+   */
   warn(warnings) {
     this.notes = withWarnings(this.notes, warnings);
   }
 
-  /** A verified diff does not say what was searched. That matters only for an empty list, and for the name of an author. */
+  /**
+   * Fetches the server's description of what it searched, which a verified diff lacks, and returns this list. The
+   * description is needed only if the list is empty or filtered by author.
+   */
   async withNotes() {
     if (this.rows.length === 0 || this.question.author) {
       const { notes } = await fetchChanges(this.#page, "diff", { ...this.question, onGaps: undefined, pageSize: 1 });
@@ -105,7 +115,7 @@ export class ChangeList {
     return this;
   }
 
-  /** All changes of the list. They are the server's word, unless all are on the screen. */
+  /** Returns all changes of the list. Unless all are already loaded and verified, they are fetched without proofs. */
   all = async () =>
     this.more || this.#source.problem !== undefined
       ? fetchAllChanges(this.#page, "diff", this.question)
@@ -115,7 +125,10 @@ export class ChangeList {
           events: change.events.map((event, i) => ({ ...event, authorName: steps[i].authorName })),
         }));
 
-  /** Each entry that these records got in the period, as the server lists them. */
+  /**
+   * Returns every entry that was written to the listed records during the period, as the server lists it and without
+   * proofs.
+   */
   allSteps = async () => {
     const { table, from, to } = this.question;
     const keys = new Set((await this.all()).map(({ key }) => toBase64(key)));
@@ -124,7 +137,11 @@ export class ChangeList {
     );
   };
 
-  /** @param {string} author */
+  /**
+   * Returns the name of an author's principal, verified if proofs are available. Returns undefined if the user may not
+   * see it.
+   * @param {string} author
+   */
   async #nameOf(author) {
     const id = parseAuthor(author).principal;
     return this.#source.states ? provedName(this.#page, this.#source.db, id) : (await principalsOf(this.#page)).get(id);

@@ -1,4 +1,4 @@
-// The controls above the changes of one table, and above the activity of all.
+// The search controls shared by the Changes page (one table) and the Activity page (all tables).
 
 import { columnsOf } from "./fields.js";
 import { keyed } from "./lit/directives/keyed.js";
@@ -32,8 +32,7 @@ const KINDS = new Map([
 export const kindIn = (params) => (params.get("kind") ?? "").replace(/^all$/, "");
 
 /**
- * What an address asks for, as options of the client's diff.
- *
+ * Converts the URL's parameters to options for the client's `diff`.
  * @param {URLSearchParams} params
  */
 export function questionOf(params) {
@@ -52,7 +51,10 @@ export function questionOf(params) {
   };
 }
 
-/** @type {(params: URLSearchParams, path: string) => string[]} */
+/**
+ * Returns a short phrase for each search criterion in the URL's parameters.
+ * @type {(params: URLSearchParams, path: string) => string[]}
+ */
 function formInWords(params, path) {
   /** @type {Record<string, (value: string) => string>} */
   const words = {
@@ -70,16 +72,24 @@ function formInWords(params, path) {
   return Object.entries(words).flatMap(([name, said]) => (params.get(name) ? said(String(params.get(name))) : []));
 }
 
-/** @type {(label: string, name: string, moment: string) => unknown} An address may also name a time or a block. */
+/**
+ * Renders a date input. Renders a text input instead if the URL gives a time of day or a block height.
+ * @type {(label: string, name: string, moment: string) => unknown}
+ */
 function dayField(label, name, moment) {
   const { day, clock } = inputOf(moment);
-  // The end of a day in UTC is no whole day in the reader's zone.
+  // A date in the URL means the end of that day in UTC. Spell that time out, because it need not end a day in the
+  // user's time zone.
   const exact = moment.replace(/^\d{4}-\d\d-\d\d$/, "$&T23:59:59.999999Z");
   const [type, value] = moment && (clock || !day) ? ["text", exact] : ["date", day];
   return html`<label>${label} <input name=${name} type=${type} value=${value} max=${localTime().day} /></label>`;
 }
 
-/** @param {URLSearchParams} params A preset only fills in the two days, so the address keeps its meaning next week. */
+/**
+ * Renders the inputs for a period. A preset such as "last week" only fills in the two dates, so that the URL keeps its
+ * meaning later.
+ * @param {URLSearchParams} params
+ */
 function periodFields(params) {
   const periods = presets();
   const [from, to] = ["from", "to"].map((name) => params.get(name) ?? "");
@@ -105,12 +115,11 @@ function periodFields(params) {
 }
 
 /**
- * Returns the view of the controls.
- *
+ * Returns a function that renders the search controls for a list of changes.
  * @param {Page} page
  * @param {"changes" | "activity"} path
- * @param {unknown} fields of the form that only this page has
- * @param {{value?: Uint8Array | null}[]} records whose fields the filters offer
+ * @param {unknown} fields the form fields that are specific to the calling page
+ * @param {{value?: Uint8Array | null}[]} records sample records, whose fields are offered in filters
  */
 export function changeSearch(page, path, fields, records) {
   const { params, user } = page;
@@ -143,23 +152,34 @@ export function changeSearch(page, path, fields, records) {
     ${user.reads(table) || query.text ? searchField("Any field contains", "text", query.text) : nothing}
     ${SEARCH_BUTTON}
   </form>`;
-  // With a key, Back also brings the earlier input back.
+  // Keying the form by the page visit recreates its inputs, so that the browser's Back button restores their earlier
+  // values.
   return searchView(page, query, columns, go, {
     form: keyed(page, form),
     asked: formInWords(params, path),
   });
 }
 
-/** @typedef {{searched: string, warnings: string[]}} Notes what the server has searched, and what it could not */
+/**
+ * @typedef {{searched: string, warnings: string[]}} Notes the server's description of what it searched, and its
+ *     warnings about what it could not search
+ */
 
-/** @type {(notes: Notes, more: string[]) => Notes} Each page of a list may have other warnings. */
+/**
+ * Returns the notes with further warnings added, without duplicates. Each page of a result may bring different
+ * warnings.
+ * @type {(notes: Notes, more: string[]) => Notes}
+ */
 export const withWarnings = (notes, more) => ({ ...notes, warnings: [...new Set([...notes.warnings, ...more])] });
 
 /** @param {Notes} notes */
 export const warningsView = ({ warnings }) =>
   warnings.map((warning) => notice("warn", stored(warning, NOTE_LENGTH_MAX)));
 
-/** @type {(params: URLSearchParams, notes: Notes) => unknown} Nobody must take an empty list for more than it is. */
+/**
+ * Renders an empty result together with the scope of the search, so that nobody concludes too much from it.
+ * @type {(params: URLSearchParams, notes: Notes) => unknown}
+ */
 export function emptyView(params, { searched, warnings }) {
   const [from, to] = ["from", "to"].map((name) => params.get(name) && momentInWords(String(params.get(name))));
   return html`<div class="empty">

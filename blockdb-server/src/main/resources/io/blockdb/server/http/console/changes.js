@@ -1,4 +1,4 @@
-// What has happened to the records of a table in a period: who changed which field, and when.
+// The Changes page, which shows for one table and period who changed which field of which record, and when.
 
 import { changeTotals, csvButton } from "./change-export.js";
 import { ChangeList } from "./change-list.js";
@@ -33,7 +33,7 @@ function rowView(table, { change: { key, eventCount }, steps, check }, readable)
 async function authorField(page, author) {
   const known = [...(await principalsOf(page))].sort((one, other) => one[1].localeCompare(other[1]));
   const authors = new Map([["", "anybody"], ...known]);
-  // The name of a removed principal can be used again.
+  // A removed principal's name can be reused, so add the id to names that occur more than once.
   for (const [i, [id, name]] of known.entries()) {
     if (known[i - 1]?.[1] === name || known[i + 1]?.[1] === name) {
       authors.set(id, `${name} (${id})`);
@@ -83,7 +83,7 @@ export async function open(page) {
   };
   let total = 0;
   if (list.more) {
-    // The list is of use without its length.
+    // Count the changes in the background. A failure is ignored, because the list is useful without its total.
     page.db.diffTotals({ ...list.question, signal: page.signal }).then(
       ({ added, changed, deleted, expired, erased, warnings = [] }) => {
         list.warn(warnings);

@@ -1,5 +1,5 @@
-// The chart of how much was written lately. It asks how many entries there were at the edges of its bars, which costs the same
-// in a ledger of any size.
+// The bar chart of recent writes. It queries the ledger's entry count at each bar's boundaries, so its cost does not
+// depend on the ledger's size.
 
 import { html, nothing, svg } from "./lit/lit-html.js";
 import { address } from "./page.js";
@@ -14,10 +14,14 @@ const FEW_ENTRIES = 20;
 /** @param {number} micros */
 const clockOf = (micros) => localTime(micros).clock.slice(0, 5);
 
-/** @param {number} start of a bar, which is an hour off beyond a change to summer time */
+/**
+ * Formats the date of a one-day bar. It uses the bar's midpoint, because the start is an hour off across a change to or
+ * from summer time.
+ * @param {number} start the start of the bar, in microseconds since the Unix epoch
+ */
 const middayOf = (start) => dayOf(start + 12 * 60 * MINUTE);
 
-/** `step` is the length of a bar in microseconds. */
+/** The periods that the chart can show. `step` is the duration of one bar, in microseconds. */
 const SPANS = [
   { name: "hour", words: "Hour", bars: 30, step: 2 * MINUTE, label: clockOf },
   { name: "day", words: "Day", bars: 24, step: 60 * MINUTE, label: clockOf },
@@ -27,7 +31,10 @@ const SPANS = [
 export class Chart {
   /** @type {{start: number, count: number}[]} */
   #bars = [];
-  /** @type {Map<number, number>} How many entries there were just before a time. */
+  /**
+   * Caches the entry count just before each bar's start time, which is in microseconds since the Unix epoch.
+   * @type {Map<number, number>}
+   */
   #before = new Map();
   #span = SPANS[0];
   #page;
@@ -35,17 +42,23 @@ export class Chart {
 
   /**
    * @param {import("./page.js").Page} page
-   * @param {number} now the server's time
+   * @param {number} now the server's time, in microseconds since the Unix epoch
    */
   constructor(page, now) {
     this.#page = page;
     this.#skew = now - Date.now() * 1000;
   }
 
-  /** @param {number} [micros] default: now */
+  /**
+   * Returns the number of entries that were written before a time.
+   * @param {number} [micros] microseconds since the Unix epoch. Default: now
+   */
   async #entriesBefore(micros) {
     const at = micros === undefined ? undefined : isoOf(micros - 1).replace("Z", "999Z");
-    /** @type {import("./revisions.js").Tables | undefined} The server refuses a time before its first block. */
+    /**
+     * Undefined for a time before the first block, which the server rejects.
+     * @type {import("./revisions.js").Tables | undefined}
+     */
     const then = await inTurn(() =>
       unless([400, 404], this.#page.db.request("tables", { query: { at }, signal: this.#page.signal })),
     );
@@ -55,7 +68,8 @@ export class Chart {
   async update() {
     const now = Math.floor((Date.now() * 1000 + this.#skew) / 1000) * 1000;
     if (this.#bars.length === 0) {
-      // The default is the hour if it has all writes of the day, and the month if the day has hardly any of the month's.
+      // Choose the default period: the month if the last day has hardly any of the month's writes, the hour if it has
+      // all of the day's writes, and otherwise the day.
       const [all, hour, day, month] = await Promise.all(
         [undefined, ...SPANS].map((span) => this.#entriesBefore(span && now - span.bars * span.step)),
       );

@@ -1,4 +1,5 @@
-// The form that corrects a record. It changes only the fields that the user has edited, and keeps every other byte.
+// The form that corrects a record. It changes only the JSON fields that the user has edited, and preserves every other
+// byte of the value.
 
 import { change } from "./admin.js";
 import { toBase64 } from "./client/codec.js";
@@ -13,17 +14,24 @@ import { differencesView } from "./values.js";
 
 const FIELDS_MAX = 50;
 
-/** In valid JSON: a name with its colon, or a leaf. */
+/** Matches one token of valid JSON: a member name with its colon, a scalar, or an empty array or object. */
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"(\s*:)?|-?\d[\d.eE+-]*|true|false|null|\[\s*\]|\{\s*\}/g;
 const NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?$/i;
 
 const CONFLICT =
   "nothing was saved, because somebody has changed this record meanwhile. Load the page again to see their change";
 
-/** @type {(typed: string, text: string) => boolean} A browser changes the ends of lines. */
+/**
+ * Returns whether the user has changed a field's text, ignoring the browser's normalisation of line endings.
+ * @type {(typed: string, text: string) => boolean}
+ */
 const isEdited = (typed, text) => typed !== text.replace(/\r\n?/g, "\n");
 
-/** @type {(typed: string, text: string) => string} Gives the lines before and behind an edit their old ends. */
+/**
+ * Returns the edited text with the original text's line endings, which the browser has normalised, restored before and
+ * after the edit.
+ * @type {(typed: string, text: string) => string}
+ */
 function withLineEnds(typed, text) {
   const [lines, old, ends] = [typed.split("\n"), text.split(/\r\n?|\n/), text.match(/\r\n?|\n/g) ?? []];
   const edited = lines.findIndex((line, i) => line !== old[i]);
@@ -31,7 +39,11 @@ function withLineEnds(typed, text) {
   return lines.reduce((all, line, i) => all + (endOf(i - 1) ?? ends[0] ?? "\n") + line);
 }
 
-/** @type {(leaf: Leaf, typed: string) => string} A field keeps its type. An empty one takes that of the input. */
+/**
+ * Converts the user's input for a field to JSON of the field's existing type, or throws if the input does not fit that
+ * type. A null or empty field takes the type that the input suggests.
+ * @type {(leaf: Leaf, typed: string) => string}
+ */
 function jsonOf({ place, type, text }, typed) {
   const bare = typed.trim();
   const found = NUMBER.test(bare) ? "number" : /^(true|false)$/.test(bare) ? "boolean" : "text";
@@ -43,9 +55,10 @@ function jsonOf({ place, type, text }, typed) {
 }
 
 /**
+ * Returns the form that writes a corrected value, on condition that the record has not changed meanwhile.
  * @param {import("./page.js").Page} page
- * @param {import("./revisions.js").Revision} revision the newest one
- * @param {string} text its value
+ * @param {import("./revisions.js").Revision} revision the record's latest revision
+ * @param {string} text that revision's value, as text
  * @returns {import("./admin.js").Form}
  */
 export function correctionForm(page, { table, key, sequence, expiresAt }, text) {
@@ -81,8 +94,8 @@ export function correctionForm(page, { table, key, sequence, expiresAt }, text) 
   const reason = html`<label>Reference (optional) <input name="reference" placeholder="such as a ticket: T-874" /></label>
     ${principal ? nothing : html`<label>Your user id, if you give a reference <input name="user" autocapitalize="none" /></label>`}`;
   /**
-   * The ledger keeps a reference only beside an end user. That is the principal's own id, because its name must stay erasable.
-   *
+   * Returns the request fields that record the user's reference, such as a ticket number. The ledger stores a reference
+   * only together with an end user. The principal's id serves as that end user, because its name must remain erasable.
    * @param {import("./admin.js").Field} field
    */
   const authorIn = (field) => {
@@ -107,7 +120,8 @@ export function correctionForm(page, { table, key, sequence, expiresAt }, text) 
           ${expiresAt ? html`The record stays valid until ${time(expiresAt)}.` : nothing}</p>`,
     ],
     async send(field) {
-      // An erasure makes no new revision, so the condition alone would bring an erased value back.
+      // Check that the value still exists. An erasure creates no new revision, so `if_sequence` alone would let this
+      // write restore erased data.
       if (!(await unless([410], page.db.get(key, { table })))?.value) {
         throw new Error(CONFLICT);
       }

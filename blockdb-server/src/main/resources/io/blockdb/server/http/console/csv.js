@@ -1,9 +1,12 @@
-// Writes CSV that a spreadsheet opens as text and numbers, and never as formulas.
+// Writes CSV whose cells a spreadsheet reads as text or numbers, never as formulas (protection against CSV injection).
 
-/** A spreadsheet that expects semicolons or tabs begins a new cell behind these, whatever the quotes say. */
+/**
+ * Matches each position at which a formula could start: the start of a cell, or after a semicolon, tab or line break. A
+ * spreadsheet that expects another separator starts a new cell there, despite the quotes.
+ */
 const FORMULA = /(^|[;\t\r\n])(?=[\s"]*[=+\-@＝＋－＠])/g;
 
-/** A spreadsheet drops leading zeros, and keeps 15 digits. */
+/** Matches numbers that a spreadsheet would alter, because it drops leading zeros and keeps only 15 digits. */
 const LOSES_DIGITS = /^(0\d+|-?\d{16,})$/;
 
 /** @param {string} given */
@@ -13,8 +16,8 @@ function cell(given) {
 }
 
 /**
- * The lines of a file. Its first character tells spreadsheets that it is UTF-8.
- *
+ * Returns the pieces of a CSV file: a byte order mark, by which spreadsheets recognise UTF-8, and then one line for
+ * each row.
  * @param {string[][]} rows
  */
 export const csvOf = (rows) => ["\ufeff", ...rows.map((row) => row.map(cell).join(",") + "\r\n")];

@@ -1,4 +1,4 @@
-// The background work of the server, and what is wrong with it.
+// Shows the status of the server's background tasks, which health reports call duties.
 
 import { html, nothing } from "./lit/lit-html.js";
 import { grid, notice, stored, time } from "./parts.js";
@@ -27,8 +27,7 @@ const rowOf = (duty) => html`<tr>
 </tr>`;
 
 /**
- * The card of the duties. Each problem stands above the table, which is folded.
- *
+ * Renders the card of background tasks: a warning for each task with a problem, above a collapsed table of all tasks.
  * @param {Duty[]} duties
  */
 export function dutiesCard(duties) {

@@ -1,4 +1,4 @@
-// The form that erases values of a record, and the report of where they may still be.
+// The form that erases values of a record, and the report on where copies of those values may remain.
 
 import { change, openForm, sentence } from "./admin.js";
 import { toBase64 } from "./client/codec.js";
@@ -21,13 +21,23 @@ import { fieldsView } from "./values.js";
 
 const UNSEEN = "BlockDB cannot erase from exports, evidence files, disk snapshots, or older backups.";
 
-/** Of a longer history, the form lists only the oldest values. */
+/**
+ * The number of revisions to load for the form. For a longer history, the form lists only the oldest values
+ * individually.
+ */
 const LISTED_MAX = 100;
 
-/** @type {Record<string, string>} The choices that the server carries out in one call. */
+/**
+ * The labels of the choices that erase several values with a single request, by the request's `revisions` parameter.
+ * @type {Record<string, string>}
+ */
 const SCOPES = { all: "all values", older: "all values but the newest" };
 
-/** @type {(revision: Revision, keep?: string) => boolean} The server decides by its own clock, and rounds years up to days. */
+/**
+ * Returns whether a revision is still within the retention period `keep`, with years rounded up to whole days as on the
+ * server. This is an estimate, because the server decides by its own clock.
+ * @type {(revision: Revision, keep?: string) => boolean}
+ */
 function isRetained({ timestamp = 0 }, keep = "") {
   const count = Number.parseInt(keep, 10);
   const seconds = { y: Math.ceil(count * 365.25) * 86_400, d: count * 86_400, h: count * 3600, s: count }[
@@ -36,7 +46,10 @@ function isRetained({ timestamp = 0 }, keep = "") {
   return seconds !== undefined && timestamp + seconds * 1e6 > Date.now() * 1000;
 }
 
-/** @param {Partial<Erased>} erased */
+/**
+ * Returns warnings about the snapshot backups that may still contain an erased value.
+ * @param {Partial<Erased>} erased
+ */
 const backupsOf = ({ backups = [], member_backups: members = [] }) => [
   ...backups.map((backup) => {
     const ids = members.filter((member) => member.backups.includes(backup)).map(({ id }) => id);
@@ -48,7 +61,10 @@ const backupsOf = ({ backups = [], member_backups: members = [] }) => [
     .map(({ id }) => `The member ${id} has not listed its backups, and may have more. Start or upgrade it.`),
 ];
 
-/** @param {Partial<Erased>} erased */
+/**
+ * Returns warnings about every location that may still contain an erased value: members, backups and quarantined files.
+ * @param {Partial<Erased>} erased
+ */
 const remainsOf = ({ quarantined_copies: copies = [], backup_pending: pending, members = [], ...rest }) => [
   ...(rest.warnings ?? []).map(sentence),
   ...members
@@ -67,7 +83,10 @@ const remainsOf = ({ quarantined_copies: copies = [], backup_pending: pending, m
 const stillHas = (left) =>
   left > 0 ? [`The record still has ${counted(left, "value")}, which may have the same data.`] : [];
 
-/** @type {(page: import("./page.js").Page, record: Revision) => Promise<string[]>} Somebody may have written meanwhile. */
+/**
+ * Rereads a record's history, because it may have been written meanwhile, and returns a warning if it still has values.
+ * @type {(page: import("./page.js").Page, record: Revision) => Promise<string[]>}
+ */
 async function remainsInRecord({ db }, { table, key }) {
   let left = 0;
   for await (const { value } of db.history(key, { table })) {
@@ -103,12 +122,13 @@ async function eraseRevisions(page, { table, key }, revisions, reason) {
 }
 
 /**
+ * Opens the dialog in which an admin chooses values of a record, and erases them.
  * @param {import("./page.js").Page} page
  * @param {import("./revisions.js").Table} table
  * @param {import("./history.js").History} history
  */
 export async function offerErasure(page, { keep }, history) {
-  // With a rule, only the whole history shows which values are old enough.
+  // With a retention period, the whole history is needed to determine which values are old enough to erase.
   while (history.more && (keep || history.changes.length < LISTED_MAX)) {
     await history.showMore();
   }

@@ -1,4 +1,4 @@
-// Saves evidence files.
+// The buttons and dialogs that create and download evidence files.
 
 import { evidenceRequest, inNewestVersion } from "./client/evidence.js";
 import { OutcomeUnknownError } from "./client/index.js";
@@ -26,7 +26,10 @@ function save({ table, key, prefix = "", question }, file) {
   download(words.join("-").slice(0, 80) + ".html", [file]);
 }
 
-/** @type {(page: Page, selection: Selection, label: string, make: () => string | Promise<string>) => unknown} */
+/**
+ * Renders a dialog's button that closes the dialog, and downloads the evidence file that `make` returns.
+ * @type {(page: Page, selection: Selection, label: string, make: () => string | Promise<string>) => unknown}
+ */
 function choice(page, selection, label, make) {
   const chosen = () => {
     page.closeDialog();
@@ -36,8 +39,8 @@ function choice(page, selection, label, make) {
 }
 
 /**
- * On plain HTTP, the browser can neither check the file nor find the other keys that it shows.
- *
+ * Offers an evidence file for download without checking it. This is for pages loaded over plain HTTP, where the browser
+ * can neither verify the file nor determine which keys of other records it reveals.
  * @param {Page} page
  * @param {Selection} selection
  */
@@ -47,7 +50,8 @@ function offerUnchecked(page, selection) {
     inNewestVersion(evidenceRequest({ ...selection, withoutCompleteness: !complete }).request, (request) =>
       page.db.requestText("evidence", { ...request, timeout: SEARCH_TIMEOUT, signal: page.signal }),
     )
-      // The client takes each POST for a write, but this one has no outcome to worry about.
+      // The client treats every POST as a write whose outcome may be unknown. This request writes nothing, so report
+      // the underlying error.
       .catch((error) => Promise.reject(error instanceof OutcomeUnknownError ? error.cause : error));
   page.dialog(
     "This page cannot check the file",
@@ -70,9 +74,9 @@ function offerUnchecked(page, selection) {
 const TONES = /** @type {const} */ ({ tick: "good", signed: "info", old: "info", open: "warn" });
 
 /**
- * The browser offers a file only if it passes the check with the client's keys and checkpoints. The user first sees its verdict,
- * and the keys of other records that it shows. The client returns no file in which it has found entries of other records.
- *
+ * Fetches an evidence file, verifies it against the client's public keys and checkpoints, and offers it for download.
+ * The dialog first shows the verdict, and any keys of other records that the file reveals. The client rejects a file in
+ * which it finds entries of other records.
  * @param {Page} page
  * @param {Selection} selection
  */
@@ -107,8 +111,8 @@ async function offer(page, selection) {
 }
 
 /**
- * The button that saves an evidence file. BlockDB's own tables have none.
- *
+ * Renders the button that saves an evidence file. Returns undefined for a system table, for which no evidence file
+ * exists.
  * @param {Page} page
  * @param {Selection} selection
  */
@@ -122,8 +126,8 @@ export function evidenceButton(page, selection) {
 }
 
 /**
- * The button that saves evidence of a question about several tables. Each table has a file of its own.
- *
+ * Renders the button that saves evidence for a query over several tables. An evidence file covers one table, so the
+ * user first chooses the table.
  * @param {Page} page
  * @param {Omit<Selection, "table">} question
  * @param {string[]} tables

@@ -1,25 +1,29 @@
-// The fields of JSON values, as columns. The client takes the values apart.
+// Presents the fields of JSON values as typed columns. The JavaScript client does the parsing.
 
 import { nodesOf } from "./client/find/fields.js";
 import { parseFieldTime } from "./client/find/times.js";
 import { textOrHex } from "./text.js";
 
 /**
+ * A leaf is one scalar or empty field of a JSON value, or a whole value that has no fields.
  * @typedef {object} Leaf
- * @property {string} field its name in a condition, such as `lines.price`; empty for a value that has no fields
- * @property {string} place the same with its places in arrays, such as `lines[2].price`
+ * @property {string} field the field's name in a query condition, such as `lines.price`; empty for a value that has no
+ *     fields
+ * @property {string} place the name with array indexes, such as `lines[2].price`
  * @property {"text" | "number" | "boolean" | "empty" | "raw"} type
  * @property {string} text
- * @typedef {"text" | "number" | "date" | "boolean"} Kind what a column has
+ * @typedef {"text" | "number" | "date" | "boolean"} Kind the data type of a column
  * @typedef {{field: string, kind: Kind}} Column
  */
 
-/** A text that a CSV import has made of an amount. With a leading zero it is rather a code. */
+/**
+ * Matches a string that is really a number, as CSV imports produce them. Digits with a leading zero are more likely a
+ * code, and do not match.
+ */
 const AMOUNT = /^-?(0|[1-9]\d*)(\.\d+)?$/;
 
 /**
- * The name of a field without the quotes that conditions need.
- *
+ * Returns a field's name for display, without the quotes that query conditions need. The empty name gives "Value".
  * @param {string} field
  */
 export const labelOf = (field) =>
@@ -29,8 +33,8 @@ export const labelOf = (field) =>
 const parsed = new WeakMap();
 
 /**
- * The fields of a value. One that is no JSON object or array, or that has a name twice, is a single raw leaf.
- *
+ * Returns the leaf fields of a JSON value. A value that is not a JSON object or array, or that has a duplicate name,
+ * gives a single leaf of type "raw".
  * @param {Uint8Array | null | undefined} value
  * @returns {Leaf[]}
  */
@@ -73,8 +77,8 @@ function kindOf({ type, text }) {
 }
 
 /**
- * The fields that some records have, in the order in which they appear. Each has the kind of most of its values.
- *
+ * Returns a column for each field that occurs in the records, in order of first appearance. A column's kind is the most
+ * common data type among its values.
  * @param {{value?: Uint8Array | null}[]} records
  * @returns {Column[]}
  */

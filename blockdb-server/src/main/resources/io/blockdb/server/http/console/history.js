@@ -1,4 +1,4 @@
-// Loads the history of a record, with what else the ledger has about each change.
+// Loads a record's history page by page, with the proof status and the batch of each entry.
 
 import { Verdict } from "./client/index.js";
 import { checkedOf, checkList, completenessOf, notComplete, Pager, withProofs } from "./proofs.js";
@@ -18,8 +18,8 @@ import { unless } from "./server.js";
 const SHOWN_AT_ONCE = 25;
 
 /**
- * The sentences about the times in which a table may lack changes. A member of an older release does not know the route.
- *
+ * Returns the server's sentences about a table's recording gaps ("breaks"), the intervals in which changes may be
+ * missing. Returns none for a system table, or if the member runs an older release that lacks the route.
  * @param {Page} page
  * @param {string} table
  * @param {string} [to] the end of the period. Default: the present
@@ -33,10 +33,16 @@ export async function breaksOf({ db, signal }, table, to) {
 }
 
 export class History {
-  /** @type {Change[]} The oldest first. */
+  /**
+   * The changes loaded so far, oldest first.
+   * @type {Change[]}
+   */
   changes = [];
   more = false;
-  /** @type {Checked | undefined} The newest change, while the history does not reach it. */
+  /**
+   * The record's latest change, fetched separately if the first page of the history does not include it.
+   * @type {Checked | undefined}
+   */
   present;
   /** @type {import("./marks.js").Check | undefined} */
   check;
@@ -56,10 +62,11 @@ export class History {
   }
 
   /**
+   * Creates a history, and loads its first page.
    * @param {Page} page
    * @param {Table} table
    * @param {Uint8Array} key
-   * @param {string} [ledgerId] whose system table is meant
+   * @param {string} [ledgerId] for a system table, the ledger whose table is meant
    */
   static open(page, table, key, ledgerId) {
     return withProofs(page, async (source) => {
@@ -68,7 +75,8 @@ export class History {
       const verdict = source.states && history.#verdict;
       const newest = () => source.db.receipt(key, { ...asked, verdict });
       const db = (table.proved && source.states) || source.db;
-      // An auditor who may not read the table gets proofs without values. Only a proved table lists older revisions that way.
+      // An auditor without read permission gets proofs without values. Only a proved table can list older revisions
+      // that way, so for other tables show only the latest revision.
       history.#pager = new Pager(
         table.proved || page.user.reads(table.name)
           ? db.history(key, { ...asked, verdict, pageSize: SHOWN_AT_ONCE + 1 })
@@ -92,7 +100,7 @@ export class History {
   async #changeOf(entry) {
     const page = this.#page;
     const query = { sequence: entry.sequence, ledger: entry.ledgerId, limit: 1 };
-    // A member of an older release does not know the route, and the history is of use without it.
+    // Ignore a 404: members of older releases lack this route, and the history is useful without the batch.
     /** @type {Batch | undefined} */
     const batch = await unless([404], page.db.request("ledger/batch", { query, signal: page.signal }));
     return { ...(await checkedOf(page, this.#source, entry)), batch };

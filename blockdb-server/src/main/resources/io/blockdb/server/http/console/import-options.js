@@ -1,4 +1,4 @@
-// What the user chooses about an imported file: the form, and the parameters of the request.
+// The options for importing a file: their form, and their conversion to request parameters.
 
 import { html, nothing } from "./lit/lit-html.js";
 import { visible } from "./text.js";
@@ -8,7 +8,7 @@ import { visible } from "./text.js";
  * @typedef {{[Name in keyof Choices]: Choices[Name] extends string ? Name : never}[keyof Choices]} TextChoice
  */
 
-/** The server's messages name the options of the command line. These are their fields here. */
+/** Maps the command-line options that the server's messages mention to the labels of the corresponding form fields. */
 const LABELS = /** @type {Record<string, string>} */ ({
   "--dry-run": "Dry run",
   "--key": "Key",
@@ -53,17 +53,24 @@ const ENCODINGS = [
 ];
 const DATES = ["dd.MM.yyyy", "dd/MM/yyyy", "MM/dd/yyyy", "dd.MM.yy", "MM/dd/yy", "dd-MMM-yy", "yyyyMMdd"];
 
-/** @param {string} message of the server */
+/**
+ * Replaces the command-line options in a server's message with the labels of their form fields.
+ * @param {string} message
+ */
 export const inWords = (message) =>
   message.replace(/--[a-z-]+/g, (option) => (LABELS[option] ? `“${LABELS[option]}”` : option));
 
-/** @param {string} column */
+/**
+ * Returns whether a column's name suggests a unique identifier, such as "id" or "invoice no".
+ * @param {string} column
+ */
 export const isIdentifier = (column) =>
   /^(.*[ _-])?(id|key|no\.?|nr\.?|number)$/i.test(column) || /[a-z]I[dD]$/.test(column);
 
 /**
- * @param {string} file its name
- * @param {string | null} table the one that the address names
+ * Returns the default import options for a file.
+ * @param {string} file the file's name
+ * @param {string | null} table the table given in the URL, or null to derive the table's name from the file's
  */
 export function newChoices(file, table) {
   const stem =
@@ -75,7 +82,7 @@ export function newChoices(file, table) {
       .toLowerCase() || "imported";
   return {
     table: table ?? stem,
-    /** "column NAME", "template" or "export"; empty until it was guessed. */
+    /** The source of the records' keys: "column NAME", "template" or "export". Empty until it is chosen or guessed. */
     key: "",
     template: `${stem}/{#line}`,
     format: "",
@@ -104,8 +111,7 @@ export function newChoices(file, table) {
 const hasType = (choices, type) => [...choices.types.values()].includes(type);
 
 /**
- * The parameters of the route. Empty ones are left out.
- *
+ * Converts the import options to the query parameters of the import request, omitting empty options.
  * @param {Choices} choices
  */
 export function queryOf(choices) {
@@ -132,8 +138,9 @@ export function queryOf(choices) {
 }
 
 /**
+ * Renders a labelled drop-down list.
  * @param {unknown} label
- * @param {[string, string][]} options values and their names
+ * @param {[string, string][]} options pairs of value and label
  * @param {string} value
  * @param {(value: string) => void} set
  */
@@ -145,12 +152,13 @@ function select(label, options, value, set) {
 }
 
 /**
- * @param {Choices} choices it changes them
+ * Renders the form with the import options.
+ * @param {Choices} choices the options, which the form modifies in place
  * @param {object} known
  * @param {string[]} known.columns
  * @param {string[]} known.sheets
- * @param {string[]} known.tables those that the user may write to
- * @param {boolean} known.versioned whether unchanged rows can be told from others
+ * @param {string[]} known.tables the tables that the user may write to
+ * @param {boolean} known.versioned whether the table is versioned and readable, so that unchanged rows can be detected
  * @param {import("./import-report.js").Report} [known.report]
  * @param {() => void} changed
  */
@@ -158,7 +166,7 @@ export function optionsForm(choices, { columns, sheets, tables, versioned, repor
   /** @param {TextChoice} name */
   const setter = (name) => (/** @type {string} */ value) => {
     choices[name] = value;
-    // These options may give the file other columns.
+    // These options can change the file's columns, so reset the key column and the column types.
     if (["format", "sheet", "array", "separator", "encoding", "headerLine", "columns"].includes(name)) {
       choices.key = choices.key === "template" ? choices.key : "";
       choices.types.clear();

@@ -1,4 +1,4 @@
-// Shows what the server says about an imported file.
+// Renders the server's report on an import or its dry run.
 
 import { parseJson } from "./client/codec.js";
 import { inWords } from "./import-options.js";
@@ -37,8 +37,8 @@ import { counted, digits, sentence } from "./text.js";
  */
 
 /**
- * The fields of a record as text, with all digits of its numbers. Undefined if it is no JSON object.
- *
+ * Returns the top-level fields of an imported row's value as strings, preserving all digits of numbers. Returns
+ * undefined if the value is not a JSON object.
  * @param {Line} line
  * @returns {Record<string, string> | undefined}
  */
@@ -88,8 +88,8 @@ const reasons = (lines) =>
   </ul>`;
 
 /**
- * Warns of the rows that take the place of others in a table with a history.
- *
+ * Renders warnings about imported rows that replace an earlier row of the file, or an existing record, in a versioned
+ * table.
  * @param {Report} report
  */
 export function replacements({ repeated_keys = 0, replacing = 0, dry_run }) {
@@ -102,7 +102,10 @@ export function replacements({ repeated_keys = 0, replacing = 0, dry_run }) {
   ].map((text) => (text ? notice("warn", text) : nothing));
 }
 
-/** @param {string[]} lines the first ones of a file */
+/**
+ * Renders the first lines of the chosen file, unparsed.
+ * @param {string[]} lines
+ */
 export function headView(lines) {
   const items = lines.map((text, i) => html`<li><span class="soft">Line ${i + 1}</span> ${stored(text, 200)}</li>`);
   return lines.length > 0
@@ -111,8 +114,9 @@ export function headView(lines) {
 }
 
 /**
+ * Renders the card with the result of an import or a dry run.
  * @param {Report} report
- * @param {boolean} [stale] whether the choices have changed since
+ * @param {boolean} [stale] whether the import options have changed since the report was made
  */
 export function reportView(report, stale = false) {
   const { dry_run, rows, failed } = report;

@@ -1,4 +1,5 @@
-// The page that imports a file. The server reads the file, so the page shows what `blockdb-cli import` would do.
+// The Import page. The server parses the uploaded file, so the page shows the same result that `blockdb-cli import`
+// would give.
 
 import { OutcomeUnknownError, RefusedError } from "./client/index.js";
 import { inWords, isIdentifier, newChoices, optionsForm, queryOf } from "./import-options.js";
@@ -16,32 +17,48 @@ import { counted, explained } from "./text.js";
  * @import { Page } from "./page.js"
  */
 
-/** The server takes no more. A browser often loses the refusal of a long request, so the page checks it too. */
+/**
+ * The server's limit on the size of an uploaded file, in MiB. The page checks it too, because a browser often loses the
+ * error response to an oversized request.
+ */
 const FILE_MEGABYTES = 8;
 const TIMEOUT = 300_000;
 const HEAD_BYTES = 8192;
 const HEAD_LINES = 12;
-/** Each guess of the key takes a dry run. */
+/** The maximum number of identifier-like columns to try as the key. Each attempt costs a dry run. */
 const GUESSES_MAX = 4;
 
-/** A chosen file, and what the server says about it. */
+/** The state of one import: the chosen file, its options, and the server's latest report. */
 class Job {
-  /** The columns or fields that the last dry run has found. @type {string[]} */
+  /**
+   * The names of the columns or JSON fields that the last dry run found.
+   * @type {string[]}
+   */
   columns = [];
-  /** The sheets of a workbook that has several. @type {string[]} */
+  /**
+   * The sheet names, if the file is a workbook with several sheets.
+   * @type {string[]}
+   */
   sheets = [];
   /** @type {Report | undefined} */
   report;
   problem = "";
-  /** The first lines as they are. They help to correct a file that is refused. @type {string[]} */
+  /**
+   * The file's first lines, unparsed. They are shown to help the user correct a rejected file.
+   * @type {string[]}
+   */
   head = [];
-  /** Set while a dry run is under way. @type {AbortController | undefined} */
+  /**
+   * Cancels the dry run in progress; undefined if there is none.
+   * @type {AbortController | undefined}
+   */
   checking;
 
   /**
    * @param {Page} page
    * @param {string} name
-   * @param {Blob} content a copy, so that the bytes that were checked are those that are written
+   * @param {Blob} content an in-memory copy of the file, so that the import writes the same bytes that the dry run
+   *     checked
    */
   constructor(page, name, content) {
     this.page = page;
@@ -57,13 +74,13 @@ class Job {
    * @returns {Promise<Report>}
    */
   #send(choices, how, signal) {
-    // Only somebody who may read a table can compare with it.
+    // Skipping unchanged rows compares them with the table, which requires read permission.
     const unchanged = this.page.user.reads(choices.table) && !choices.rewrite ? "skip" : "write";
     const query = { ...queryOf(choices), file: this.name, unchanged, ...how };
     return this.page.db.request("import", { query, body: this.content, signal, timeout: TIMEOUT });
   }
 
-  /** Makes a dry run with the present choices. It replaces one that is under way. */
+  /** Performs a dry run with the current options, cancelling any dry run in progress. */
   async check() {
     this.checking?.abort();
     const own = new AbortController();
@@ -88,7 +105,7 @@ class Job {
       if (error instanceof RefusedError && error.sheets) {
         this.sheets = error.sheets;
       }
-      // The client cannot know that a dry run writes nothing.
+      // The client reports an unknown outcome as for any write. A dry run writes nothing, so show the underlying error.
       const failure = error instanceof OutcomeUnknownError ? error.cause : error;
       const head = await this.#firstLines();
       if (signal.aborted) {
@@ -101,9 +118,10 @@ class Job {
   }
 
   /**
-   * A file with the columns key and value names its keys itself. Otherwise a column such as id is likely, or the first one.
-   * A column that repeats is never chosen, because its rows would replace each other.
-   *
+   * Guesses the source of the records' keys by means of dry runs. A file with the columns `key` and `value` is an
+   * export, and supplies its own keys. Otherwise the candidates are columns with names like `id`, then the first
+   * column, and finally the key template. A column with duplicate values is never chosen, because its rows would
+   * overwrite each other.
    * @param {AbortSignal} signal
    */
   async #guessKey(signal) {
@@ -142,11 +160,11 @@ class Job {
     }
   }
 
-  /** Writes what the last dry run has shown. Leaving the page does not stop it. */
+  /** Performs the import that the last dry run previewed. Leaving the page does not cancel the import. */
   async write() {
     if (this.report && !this.checking) {
       this.report = await this.#send(this.choices, { skip_failed: this.report.failed > 0 });
-      document.querySelector("h1")?.focus(); // The button that has the focus disappears.
+      document.querySelector("h1")?.focus(); // The focused button is about to disappear.
     }
   }
 }
@@ -181,7 +199,7 @@ export async function open(page) {
     await job.check();
   };
 
-  // A file may be dropped anywhere. Otherwise the browser would leave the page to show it.
+  // Accept a file that is dropped anywhere on the page. Otherwise the browser would navigate to the file.
   for (const type of /** @type {const} */ (["dragover", "drop"])) {
     const listener = (/** @type {DragEvent} */ event) => {
       if (event.dataTransfer?.types.includes("Files")) {

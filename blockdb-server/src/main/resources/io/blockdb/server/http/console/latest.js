@@ -1,4 +1,5 @@
-// The top of the list of activity, on the overview. The live feed only says when to ask again.
+// The most recent entries of the audit trail, shown on the Overview page. The change stream serves only as a signal to
+// query them again.
 
 import { activityRow } from "./activity-list.js";
 import { fetchChanges } from "./change-export.js";
@@ -11,10 +12,13 @@ import { capital, explained } from "./text.js";
 
 const SHOWN = 6;
 
-/** The least time between two updates, in milliseconds. */
+/** The minimum interval between two updates of the list, in milliseconds. */
 const PAUSE = 2000;
 
-/** @param {import("./activity-list.js").Change} change */
+/**
+ * Returns a string that identifies a change, so that its row can be reused across updates.
+ * @param {import("./activity-list.js").Change} change
+ */
 const placeOf = ({ ledger, kind, events }) => `${ledger} ${events[0].sequence} ${kind}`;
 
 export class Latest {
@@ -24,19 +28,22 @@ export class Latest {
   #updating = false;
   #paused = false;
   #problem = "";
-  /** @type {AbortController | undefined} */
+  /**
+   * Cancels the subscription to the change stream.
+   * @type {AbortController | undefined}
+   */
   #feed;
   #page;
   #also;
 
   /**
    * @param {import("./page.js").Page} page
-   * @param {() => Promise<void>} also is updated together with the writes
+   * @param {() => Promise<void>} also a further update to run whenever the list is refreshed
    */
   constructor(page, also) {
     this.#page = page;
     this.#also = also;
-    // A browser has few connections to a server, so a tab that nobody looks at keeps none.
+    // A browser allows only a few connections to each server, so a hidden tab closes its change stream.
     document.addEventListener("visibilitychange", () => this.#follow(), { signal: page.signal });
     this.#follow();
   }
@@ -51,7 +58,8 @@ export class Latest {
     const signal = AbortSignal.any([this.#feed.signal, this.#page.signal]);
     this.#problem = "";
     try {
-      // First the feed, so that nothing falls between the list and it. Without a feed, the list is still shown.
+      // Open the change stream before reading the list, so that no write is missed in between. If the stream cannot be
+      // opened, the list is still shown.
       const feed = db.watch({ table: "*", values: false, signal });
       await feed.catch(() => {});
       this.#update();

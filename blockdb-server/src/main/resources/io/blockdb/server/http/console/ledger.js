@@ -1,4 +1,5 @@
-// The blocks of a ledger, and the entries of one block. With shards the address names the ledger, because heights belong to one.
+// The Ledger page, which lists a ledger's blocks, or the entries of one block. With shards, the URL also names the
+// ledger, because each ledger has its own block heights.
 
 import { html, nothing } from "./lit/lit-html.js";
 import { serversWord } from "./marks.js";
@@ -30,8 +31,9 @@ function lookUp(tables) {
 }
 
 /**
+ * Loads a list of blocks, newest first, and returns the function that renders it.
  * @param {Page} page
- * @param {string | undefined} asked the ledger
+ * @param {string | undefined} asked the ledger id in the URL. Default: the first shard's ledger
  */
 async function blocksView(page, asked) {
   const { db, params, signal } = page;
@@ -79,8 +81,9 @@ async function blocksView(page, asked) {
 }
 
 /**
+ * Loads one block, verifies its first entries, and returns the function that renders it.
  * @param {Page} page
- * @param {string | undefined} asked the ledger
+ * @param {string | undefined} asked the ledger id in the URL, if any
  * @param {number} height
  */
 async function blockView(page, asked, height) {

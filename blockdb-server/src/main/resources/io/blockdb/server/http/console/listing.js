@@ -1,4 +1,4 @@
-// Loads the records that a query asks for, portion by portion, with their marks and totals.
+// Loads the records that match a query, page by page, together with their proof status and totals.
 
 import { compare, toBase64 } from "./client/codec.js";
 import { search, Verdict } from "./client/index.js";
@@ -25,7 +25,10 @@ import { unlessPresent } from "./zone.js";
 const SHOWN_AT_ONCE = 25;
 const LOADED_AT_ONCE = 1000;
 
-/** The most that the browser loads to search within a prefix, and to write CSV. */
+/**
+ * The maximum number of records that the browser loads to search a key prefix itself. `EXPORTED_MAX` is the limit for a
+ * CSV export, and `BYTES_MAX` limits the size of both.
+ */
 const SEARCHED_MAX = 10_000;
 export const EXPORTED_MAX = 100_000;
 export const BYTES_MAX = 128 << 20;
@@ -33,15 +36,15 @@ export const BYTES_MAX = 128 << 20;
 /** The most receipts that the browser fetches to search a table that is not proved. */
 const RECEIPTS_MAX = 1000;
 
-/** The server counts a large table in parts. A list asks for so many of them. */
+/** The maximum number of requests for counting a list's records. The server counts a large table in several pages. */
 const COUNT_PAGES_MAX = 20;
 
-/** A proof of state takes a bound of this many bytes, whichever they are. */
+/** The length in bytes up to which a state proof accepts any key, whatever its bytes, as the bound of a range. */
 const BOUND_BYTES_MAX = 100;
 
 /**
- * The first key with a prefix, and the first one behind those. No byte of UTF-8 is 255.
- *
+ * Returns the range of the keys with a prefix, from `from` (inclusive) to `to` (exclusive). Incrementing the last byte
+ * cannot overflow, because UTF-8 never contains the byte 255.
  * @param {string} prefix
  * @returns {{from?: Uint8Array, to?: Uint8Array}}
  */
@@ -51,9 +54,10 @@ function boundsOf(prefix) {
 }
 
 /**
+ * Collects entries into an array. Throws if there are more than `most`, or if they exceed `BYTES_MAX`.
  * @param {AsyncIterable<Entry> | Iterable<Entry>} entries
  * @param {number} most
- * @param {string} advice what to do if there are more
+ * @param {string} advice a sentence for the error message, which tells the user what to do
  */
 async function everything(entries, most, advice) {
   const all = [];
@@ -69,7 +73,8 @@ async function everything(entries, most, advice) {
 }
 
 /**
- * @param {import("./client/index.js").Group[]} groups of one field and one sum at most
+ * Converts the client's aggregation result to the totals that the page shows.
+ * @param {import("./client/index.js").Group[]} groups grouped by at most one field, with at most one sum
  * @returns {Omit<Totals, "check">}
  */
 function totalsOf(groups) {
@@ -87,7 +92,7 @@ function totalsOf(groups) {
   };
 }
 
-/** The records on the screen. */
+/** The incrementally loaded list of records that the Records page shows. */
 export class Listing {
   /** @type {Row[]} */
   rows = [];
@@ -96,9 +101,15 @@ export class Listing {
   check;
   /** @type {Totals | undefined} */
   totals;
-  /** @type {number | undefined} That of all records, if the browser has loaded them. */
+  /**
+   * The total number of matching records, if the browser has loaded them all.
+   * @type {number | undefined}
+   */
   count;
-  /** @type {{count: number, more: boolean, busy: boolean} | undefined} Otherwise what the server has counted so far. */
+  /**
+   * The server's count of matching records so far. It is used if `count` is unknown.
+   * @type {{count: number, more: boolean, busy: boolean} | undefined}
+   */
   serverCount;
   gaps = new Gaps();
   #page;
@@ -168,8 +179,8 @@ export class Listing {
   }
 
   /**
-   * Whether the record has an earlier revision. That is as well proved as the list, so a server cannot hide a correction.
-   *
+   * Returns whether the record has an earlier revision. The result is verified as strictly as the list itself, so that
+   * a server cannot hide a correction.
    * @param {Entry} entry
    */
   async #isRevised({ table, key, sequence, ledgerId }) {
@@ -181,7 +192,10 @@ export class Listing {
     return (first?.sequence ?? sequence) < sequence;
   }
 
-  /** Counts in the background. The list is of use without the number, so a failure only leaves it incomplete. */
+  /**
+   * Has the server count the matching records, in the background. A failure only leaves the count incomplete, because
+   * the list is useful without it.
+   */
   async #countOnServer() {
     const { table, at, sinceExpired, signal } = this.#asked(0);
     const { where } = this.#search;
@@ -201,7 +215,10 @@ export class Listing {
     this.#page.redraw();
   }
 
-  /** All records of the list, also those that are not on the screen. They are the server's word. */
+  /**
+   * Fetches all records that match the query, including those not yet shown. They are unverified if the user may read
+   * the table.
+   */
   async all() {
     const plain = new Listing(this.#page, unproved(""), this.#table, this.#query);
     const advice = "Narrow the search, or use blockdb-cli export.";
@@ -228,8 +245,7 @@ export class Listing {
   }
 
   /**
-   * The options of a call of the client.
-   *
+   * Returns the options that all reads of this list pass to the client.
    * @param {number} pageSize
    */
   #asked(pageSize) {
@@ -239,15 +255,16 @@ export class Listing {
     return { table, at, sinceExpired, pageSize, signal, ...checked };
   }
 
-  /** The client that proves that nothing is missing, if it can for this list. */
+  /**
+   * Returns the client that reads with state proofs, or undefined if no completeness proof is available for this list.
+   */
   #states() {
     const fits = new TextEncoder().encode(this.#query.prefix).length <= 2 * BOUND_BYTES_MAX;
     return this.#table.proved && fits ? this.#source.states : undefined;
   }
 
   /**
-   * The records of the list, in its order.
-   *
+   * Returns an iterator over the matching records, in display order.
    * @param {number} pageSize
    */
   async #entries(pageSize) {
@@ -266,8 +283,9 @@ export class Listing {
   }
 
   /**
-   * A proof of state goes forwards. So the server says where each portion begins, and the portions join without a gap.
-   *
+   * Yields the records in descending key order, with a completeness proof. State proofs only scan forwards, so an
+   * unverified reverse scan suggests where each chunk starts. Each chunk is then proved forwards, up to the start of
+   * the previous chunk, so that no gap remains.
    * @param {import("./client/index.js").BlockDb} states
    * @param {number} pageSize
    */
@@ -283,14 +301,14 @@ export class Listing {
       const portion = states.scan({ ...this.#asked(LOADED_AT_ONCE), at, from: more ? edge : from, to });
       const entries = await everything(portion, SEARCHED_MAX, "List them forwards.");
       yield* entries.sort((one, other) => compare(other.key, one.key));
-      // All portions show the state of the first one. A past time names one state by itself.
+      // Pin all later chunks to the first chunk's snapshot. A past time already identifies a single snapshot.
       [to, at] = [edge, sinceExpired ? at : [...this.#verdict.heights.values()].join(".")];
     }
   }
 
   /**
-   * What the server finds in the whole table. It leaves out what it cannot sort, so those records follow.
-   *
+   * Yields the results of a search of the whole table on the server. A sorted search omits the records that it cannot
+   * sort, so a second query appends those.
    * @param {number} pageSize
    */
   async *#searchOnServer(pageSize) {
@@ -309,7 +327,7 @@ export class Listing {
     }
   }
 
-  /** Loads all records with the prefix, and lets the client search them. */
+  /** Loads all records with the key prefix, and filters, sorts and sums them in the browser. */
   async #searchHere() {
     const { prefix, descending } = this.#query;
     const advice = "Enter a longer key prefix, or remove the prefix to search the whole table on the server.";
@@ -334,7 +352,10 @@ export class Listing {
     return descending && !this.#search.order ? entries.toReversed() : entries;
   }
 
-  /** @param {number} count of records with the prefix, at most one page */
+  /**
+   * Returns whether the server reports more than `count` records with the key prefix.
+   * @param {number} count must not exceed the server's maximum page size
+   */
   async #hasMoreThan(count) {
     const { table, at, sinceExpired, signal } = this.#asked(count);
     const query = { table, at, since_expired: sinceExpired, prefix: this.#query.prefix, limit: count, keys_only: true };
@@ -343,7 +364,7 @@ export class Listing {
     );
   }
 
-  /** Without a prefix, the server adds up the whole table. */
+  /** Has the server compute the totals, without proof, if the query requests totals and has no key prefix. */
   async #addUpOnServer() {
     const { where, groupBy, sum } = this.#search;
     if (this.#query.prefix || !(groupBy || sum)) {

@@ -1,4 +1,5 @@
-// The form to log in. It stands in the place of any page, so a shared address leads to its page afterwards.
+// The login form. It is shown in place of the requested page, without changing the URL, so that a shared link still
+// leads to its page after the login.
 
 import { html, nothing } from "./lit/lit-html.js";
 import { notice, submitted } from "./parts.js";
@@ -6,12 +7,16 @@ import { logIn, logInWithBrowser } from "./server.js";
 import { beginSignOn, finishSignOn, loginMethods } from "./sign-on.js";
 import { explained } from "./text.js";
 
-/** Why the login at the provider has failed. That login ends before the console shows its first page. */
+/**
+ * The error message of a failed single sign-on, or empty. The top-level await completes the sign-on before the console
+ * shows its first page.
+ */
 let signOnRefusal = await finishSignOn().then(() => "", explained);
 
 /**
+ * Returns the function that renders the login form.
  * @param {() => void} redraw
- * @param {() => void} done is called after the login
+ * @param {() => void} done called after a successful login
  */
 export function loginView(redraw, done) {
   let [passwords, company] = [true, false];
@@ -20,7 +25,7 @@ export function loginView(redraw, done) {
       [passwords, company] = [methods.passwords, Boolean(methods.oidc?.client_id)];
       redraw();
     },
-    // A login with a password then reports what is wrong with the server.
+    // Ignore the failure and offer the password form. A login attempt then reports the server's problem.
     () => undefined,
   );
   let refusal = signOnRefusal;

@@ -1,4 +1,5 @@
-// The frame around all pages. The part of the address after # says what to show, such as #/table?table=payments.
+// The console's entry point, with the router and the layout shared by all pages. The URL's fragment selects the page,
+// such as #/table?table=payments.
 
 import { RefusedError, UnprovedError } from "./client/index.js";
 import { keyed } from "./lit/directives/keyed.js";
@@ -19,9 +20,9 @@ import { chooseZone, ZONES, zone } from "./zone.js";
  * @typedef {import("./server.js").User} User
  * @typedef {object} Route
  * @property {() => Promise<{open: import("./page.js").Open}>} load
- * @property {string} section the name in the menu, which leads to the first route with it
- * @property {boolean} [unmarked] whether it has no marks
- * @property {(user: User) => boolean} [allowed] default: everybody
+ * @property {string} section the page's menu item, which links to the first route of that section
+ * @property {boolean} [unmarked] whether the page shows no proof status marks
+ * @property {(user: User) => boolean} [allowed] whether a user may open the page. Default: everybody may
  */
 
 /** @type {Omit<Route, "load">} */
@@ -50,7 +51,7 @@ const ROUTES = [
 /** @param {string} path */
 const routeOf = (path) => ROUTES.find(([name]) => name === path)?.[1];
 
-/** What the window shows. */
+/** The state of the user interface, which `draw` renders. */
 const shown = {
   visit: new AbortController(),
   hash: "",
@@ -58,13 +59,13 @@ const shown = {
   loading: true,
   /** @type {User | undefined} */
   user: undefined,
-  /** Fields keep what was typed until this changes. */
+  /** Identifies the page, user, table and key. Input fields keep their typed text until this value changes. */
   identity: "",
   /** @type {() => unknown} */
   view: () => nothing,
   /** @type {{title: string, content: unknown} | undefined} */
   dialog: undefined,
-  /** Why the last action has failed. */
+  /** The error message of the user's last action, or empty. */
   failure: "",
 };
 
@@ -148,7 +149,7 @@ function closeDialog() {
   document.querySelector("dialog")?.close();
 }
 
-/** A closed dialog keeps no password and no token. */
+/** Discards a closed dialog's content, so that no password or token stays in the document. */
 function emptyDialog() {
   if (!document.querySelector("dialog")?.open) {
     shown.dialog = undefined;
@@ -158,7 +159,7 @@ function emptyDialog() {
 
 let drawing = false;
 
-/** Draws once for all changes of a moment. */
+/** Schedules a redraw. Calls in quick succession are coalesced into one. */
 function redraw() {
   if (!drawing) {
     drawing = true;
@@ -170,6 +171,7 @@ function redraw() {
 }
 
 /**
+ * Creates the `Page` context for one visit of a page.
  * @param {User} user
  * @param {URLSearchParams} params
  * @param {AbortSignal} signal
@@ -185,7 +187,7 @@ function pageOf(user, params, signal) {
     signal,
     db,
     user,
-    // The requests of a page that the user has left fail, and that is no news.
+    // Once the user has left the page, its requests are aborted. Those expected failures must not cause a redraw.
     redraw: () => signal.aborted || redraw(),
     reload: visit,
     go(hash) {
@@ -230,8 +232,7 @@ function pageOf(user, params, signal) {
 const isLoggedOut = (error) => error instanceof RefusedError && error.status === 401;
 
 /**
- * A page that only says why there is nothing to see, and where to go on.
- *
+ * Returns the view of a page that only shows a message, with buttons to retry and to go to the Overview page.
  * @param {string} title
  * @param {string} text
  * @param {"warn" | "bad"} [tone]
@@ -244,6 +245,8 @@ function messageView(title, text, tone = "warn") {
 }
 
 /**
+ * Loads the page at a path, and returns its view. Returns the login form or an error page instead if the user may not
+ * open the page, or if the server contradicts the pinned key or checkpoint.
  * @param {User | undefined} user
  * @param {string} path
  * @param {URLSearchParams} params
@@ -290,7 +293,7 @@ async function viewOf(user, path, params, signal) {
   return () => html`${trust ? unpinnedNotice(page, trust) : nothing}${view()}`;
 }
 
-/** Shows what the address says. The previous page stays until this one is loaded. */
+/** Loads and shows the page that the URL names. The previous page stays visible until the new one has loaded. */
 async function visit() {
   savePosition();
   shown.visit.abort();
@@ -328,7 +331,8 @@ async function visit() {
     scrollTo(0, 0);
     focus("h1");
   } else if (hadFocus && document.activeElement === document.body) {
-    // The control that the user has used is gone. A field may have a successor.
+    // The focused control has disappeared. Focus the field with the same name if there is one, and otherwise the
+    // heading.
     focus("h1");
     focus(`main [name="${field}"]`);
   }
@@ -336,7 +340,8 @@ async function visit() {
   focus("[autofocus]");
 }
 
-// The server also answers /ledger with the console. Its addresses name a key, or else blocks.
+// The server also serves the console at /ledger. Rewrite such a URL to the record's page if it names a key, and
+// otherwise to the Ledger page.
 if (location.pathname.endsWith("/ledger")) {
   const params = new URLSearchParams(location.hash.slice(1));
   history.replaceState(

@@ -1,4 +1,5 @@
-// The mark beside a record or a list. It says what this browser has checked, and with whose key.
+// Marks: the proof status badges beside records and lists. A mark says what this browser has verified, and with which
+// public key.
 
 import { UnprovedError } from "./client/index.js";
 import { html, nothing } from "./lit/lit-html.js";
@@ -8,18 +9,22 @@ import { explained } from "./text.js";
 import { pin } from "./trust.js";
 
 /**
+ * A `Finding` is the result of a check, which a mark displays.
  * @typedef {import("./page.js").Page} Page
  * @typedef {keyof typeof LOOKS} State
  * @typedef {object} Finding
  * @property {State} state
- * @property {string} label a few words
- * @property {string[]} [checked] what the browser has checked
- * @property {string[]} [open] what it has not checked
- * @property {string} [problem]
- * @property {{name: string, text: string}} [proof] a file that anybody can check
+ * @property {string} label the few words shown on the mark
+ * @property {string[]} [checked] sentences about what the browser has verified
+ * @property {string[]} [open] sentences about what the browser has not verified
+ * @property {string} [problem] why the check failed or could not run
+ * @property {{name: string, text: string}} [proof] a receipt that the user can save, and that anybody can check
  */
 
-/** From best to worst. Only `proved` is green, and only with a pinned key. */
+/**
+ * The colour class and icon of each proof status, ordered from best to worst. Only `proved` is green, and only with a
+ * pinned key.
+ */
 const LOOKS = /** @type {const} */ ({
   proved: ["good", "check"],
   shards: ["info", "check"],
@@ -29,12 +34,13 @@ const LOOKS = /** @type {const} */ ({
   failed: ["bad", "cross"],
 });
 
-/** The server lists something that it does not prove. */
+/** Thrown when an entry that the server listed has no proof, or is contradicted by its proof. */
 export class Mismatch extends Error {}
 
 /**
+ * Returns the finding with the worst proof status, or the first of several equally bad ones.
  * @template {Finding} V
- * @param {V[]} findings at least one
+ * @param {V[]} findings must not be empty
  */
 export function worstOf(findings) {
   const order = Object.keys(LOOKS);
@@ -55,7 +61,7 @@ export class Check {
    */
   constructor(page, prove) {
     this.#page = page;
-    /** Never fails. */
+    /** Resolves to the final finding. It never rejects, because an error becomes a finding too. */
     this.done = page
       .trust()
       .then((trust) => {
@@ -75,12 +81,14 @@ export class Check {
       });
   }
 
-  /** The state that the mark shows. With the server's own key, the best one is "unpinned". */
+  /** The proof status that the mark shows. "proved" becomes "unpinned" if the server itself supplied the public key. */
   get state() {
     return this.finding.state === "proved" && this.#isUnpinned() ? "unpinned" : this.finding.state;
   }
 
-  /** Whether the mark claims something, and only by a key that the server has given. */
+  /**
+   * Returns whether the finding claims a successful verification that relies on a public key supplied by the server.
+   */
   #isUnpinned() {
     return !this.#trust?.pinned && ["proved", "shards", "partly"].includes(this.finding.state);
   }
@@ -90,7 +98,7 @@ export class Check {
     return this.#isUnpinned() ? ["info unpinned", "key"] : LOOKS[this.finding.state];
   }
 
-  /** The mark with its words. */
+  /** Renders the mark with its icon and label. A click opens the details. */
   mark() {
     const [tone, sign] = this.#look();
     return html`<button type="button" class="mark ${tone}" data-state=${this.state} aria-haspopup="dialog"
@@ -99,7 +107,7 @@ export class Check {
     </button>`;
   }
 
-  /** The mark of one row. */
+  /** Renders the mark as an icon only, for use in a row of a list. */
   sign() {
     const [tone, sign] = this.#look();
     return html`<button type="button" class="mark alone ${tone}" data-state=${this.state} aria-haspopup="dialog"
@@ -152,8 +160,7 @@ export const fingerprintList = (fingerprints) =>
   html`<ul class="fingerprints">${fingerprints.map((one) => html`<li><code>${one}</code></li>`)}</ul>`;
 
 /**
- * The button that pins the keys whose fingerprints stand beside it.
- *
+ * Renders the button that pins the public keys currently in use. Callers show the keys' fingerprints beside it.
  * @param {Page} page
  * @param {import("./trust.js").Trust} trust
  */
@@ -161,8 +168,7 @@ const pinButton = (page, { keys, fingerprints }) =>
   action(page, fingerprints.length > 1 ? "Pin these keys" : "Pin this key", () => pin(keys, "").then(page.reload));
 
 /**
- * Stands above a page whose marks use the server's key.
- *
+ * Renders the banner for a page whose proofs are checked with the server's own public key, because none is pinned.
  * @param {Page} page
  * @param {import("./trust.js").Trust} trust
  */
@@ -194,8 +200,7 @@ function whoseKey(page, trust) {
 }
 
 /**
- * The mark of something that no proof covers.
- *
+ * Returns a `Check` for data that no proof covers, labelled "Asserted by the server".
  * @param {Page} page
  * @param {string} why
  */

@@ -1,4 +1,4 @@
-// The members and shards of a cluster, and what is wrong with them.
+// Shows the status of a cluster's members and shards on the Overview page.
 
 import { html, nothing } from "./lit/lit-html.js";
 import { grid, notice, numberColumn, stored } from "./parts.js";
@@ -33,8 +33,7 @@ const stateOf = ({ state, lag_blocks: lag }) =>
 const light = (good, text) => html`<span class="light ${good ? "good" : "warn"}">${text}</span>`;
 
 /**
- * One sentence for each problem of a member, however many shards it concerns.
- *
+ * Returns one sentence for each distinct problem of each member, naming all the shards that the problem affects.
  * @param {Problem[]} problems
  * @param {boolean} sharded
  */
@@ -53,8 +52,8 @@ function inWords(problems, sharded) {
 }
 
 /**
- * The card of the cluster, and whether it is healthy. Undefined for a single server.
- *
+ * Fetches the cluster's status, and returns the card that shows it and whether the cluster is healthy. Returns
+ * undefined for a healthy single server without shards.
  * @param {import("./page.js").Page} page
  */
 export async function clusterOf({ db, signal }) {

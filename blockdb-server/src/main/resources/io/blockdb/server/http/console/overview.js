@@ -1,4 +1,4 @@
-// The first page: whether the history is intact, what was written lately, and what is wrong.
+// The Overview page, which shows whether the history is intact, recent writes, and any problems of the server.
 
 import { Chart } from "./chart.js";
 import { parseTime } from "./client/find/times.js";
@@ -21,16 +21,17 @@ import { counted, explained, sentence, visible } from "./text.js";
  * @typedef {{blockchain_valid: boolean, failures?: {reason: string, height: number}[]}} Report
  */
 
-/** A verification reads the whole ledger. */
+/** The timeout of "Verify now", in milliseconds. It is long because a verification reads the whole ledger. */
 const VERIFY_TIMEOUT = 24 * 3600 * 1000;
 
 /** @param {Health} health */
 const isDamaged = ({ integrity }) => integrity.includes("DAMAGE");
 
 /**
+ * Summarises the ledger's integrity from the server's health report and the browser's check of the signed checkpoints.
  * @param {Health} health
  * @param {Check} signed
- * @returns {[string, import("./parts.js").Icon, string, string]} tone, sign, title and text
+ * @returns {[string, import("./parts.js").Icon, string, string]} the colour class, icon, title and text
  */
 function summaryOf(health, { state, finding: { problem } }) {
   if (state === "failed") {
@@ -92,7 +93,7 @@ const tile = (title, figure, more) =>
 
 /** @param {Anchor[]} anchors */
 function anchoredTile(anchors) {
-  // All of the history is anchored up to the time of the shard that is furthest behind.
+  // The history as a whole is anchored only up to the latest anchoring of the shard that is furthest behind.
   const shards = [...new Set(anchors.map(({ shard }) => shard))];
   const at = Math.min(
     ...shards.map((shard) => Math.max(...anchors.filter((one) => one.shard === shard).map((one) => one.accepted_at))),
@@ -125,7 +126,10 @@ export async function open(page) {
     };
   });
 
-  /** @type {string[]} What could not be loaded, and what a verification has found. */
+  /**
+   * Messages about requests that failed, and about the failures that "Verify now" found.
+   * @type {string[]}
+   */
   const problems = [];
   const inBackground = (/** @type {Promise<unknown>} */ work) =>
     work.catch((error) => problems.push(explained(error))).then(page.redraw);
@@ -138,7 +142,8 @@ export async function open(page) {
   );
   let duties = health.duties ?? [];
   if (user.audits && duties.length > 0) {
-    // While authentication is on, the health lacks their errors.
+    // With authentication enabled, the health report omits the background tasks' error messages, so fetch those
+    // separately.
     /** @type {Promise<Required<Pick<Health, "duties">>>} */
     const detailed = db.request("/stats/duties", { signal });
     inBackground(

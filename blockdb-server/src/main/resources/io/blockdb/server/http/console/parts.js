@@ -1,9 +1,9 @@
-// Small templates that several pages use. A template inserts what it is given as text, never as markup.
+// Small lit-html templates shared by several pages. Templates insert strings as text, never as markup.
 
 import { html, nothing } from "./lit/lit-html.js";
 import { isoOf, shortened, textOrHex, timeOf, visible } from "./text.js";
 
-/** Lines on a grid of 24 by 24. */
+/** The SVG path of each icon, on a grid of 24 by 24. */
 const ICONS = {
   check: "M5 12.5l4.5 4.5L19 7.5",
   cross: "M6.5 6.5l11 11M17.5 6.5l-11 11",
@@ -29,10 +29,10 @@ export const icon = (name) =>
   html`<svg class="icon" viewBox="0 0 24 24" aria-hidden="true"><path d=${ICONS[name]} /></svg>`;
 
 /**
- * Text that somebody has stored. It cannot reorder the text around it.
- *
+ * Renders untrusted stored text or bytes. Invisible characters are escaped, and bidirectional text is isolated so that
+ * it cannot reorder its surroundings.
  * @param {string | Uint8Array} text
- * @param {number} [length] the most characters to show
+ * @param {number} [length] the maximum number of characters to show
  */
 export function stored(text, length = 300) {
   const shown = typeof text === "string" ? text : textOrHex(text);
@@ -41,18 +41,18 @@ export function stored(text, length = 300) {
 }
 
 /**
- * @param {number} micros
- * @param {(micros: number) => string} [form]
+ * Renders a timestamp, with its ISO 8601 form as the tooltip.
+ * @param {number} micros microseconds since the Unix epoch
+ * @param {(micros: number) => string} [form] formats the visible text
  */
 export const time = (micros, form = timeOf) =>
   html`<time datetime=${isoOf(micros)} title=${isoOf(micros)}>${form(micros)}</time>`;
 
 /**
- * The top of a page.
- *
+ * Renders a page's heading.
  * @param {unknown} title
- * @param {{above?: [string, string][], below?: unknown, actions?: unknown}} [around] `above` has the names and addresses of the
- *   pages that lead here
+ * @param {{above?: [string, string][], below?: unknown, actions?: unknown}} [around] `above` holds the breadcrumbs, as
+ *     pairs of name and URL
  */
 export function heading(title, { above = [], below, actions } = {}) {
   const trail = above.map(([name, to]) => html`<a href=${to}>${stored(name)}</a>`);
@@ -67,10 +67,9 @@ export function heading(title, { above = [], below, actions } = {}) {
 }
 
 /**
- * Links between the pages of one subject.
- *
- * @param {string} current a name
- * @param {Record<string, string>} addresses by their names
+ * Renders a row of tabs that link to related pages.
+ * @param {string} current the name of the selected tab
+ * @param {Record<string, string>} addresses the URL of each tab, by its name
  */
 export const tabs = (current, addresses) => html`<nav class="menu tabs" aria-label="Views">
   ${Object.entries(addresses).map(
@@ -79,12 +78,11 @@ export const tabs = (current, addresses) => html`<nav class="menu tabs" aria-lab
 </nav>`;
 
 /**
- * A field of a form with a list of options.
- *
+ * Renders a labelled drop-down list for a form.
  * @param {string} label
  * @param {string} name
- * @param {string[][]} options values, and their texts if these differ
- * @param {string} [chosen] default: the first
+ * @param {string[][]} options each option's value, followed by its label if that differs
+ * @param {string} [chosen] the selected value. Default: the first option's
  */
 export const selectField = (label, name, options, chosen = options[0]?.[0]) => html`<label>${label}
   <select name=${name} aria-label=${label}>
@@ -116,8 +114,7 @@ export function notice(kind, content, sign) {
 }
 
 /**
- * Names and what belongs to them. A row without content is left out.
- *
+ * Renders pairs of name and content as a description list, omitting pairs whose content is undefined.
  * @param {[unknown, unknown][]} rows
  */
 export function facts(rows) {
@@ -131,11 +128,10 @@ export const numberColumn = (name) => html`<th scope="col" class="number">${name
 export const PROOF_COLUMN = html`<th scope="col" class="tight"><span class="unseen">Proof</span></th>`;
 
 /**
- * A table that scrolls sideways where it does not fit, also by keyboard.
- *
+ * Renders a table that scrolls horizontally, also by keyboard, if it is too wide.
  * @param {string} label
- * @param {unknown[]} columns a name, or a template of a th
- * @param {unknown} rows templates of tr
+ * @param {unknown[]} columns for each column, its heading as a string or as a `th` template
+ * @param {unknown} rows the `tr` templates
  */
 export function grid(label, columns, rows) {
   const head = columns.map((column) => (typeof column === "string" ? html`<th scope="col">${column}</th>` : column));
@@ -145,8 +141,8 @@ export function grid(label, columns, rows) {
 }
 
 /**
- * A button for work that takes a while. It stays enabled meanwhile, so that it keeps the focus.
- *
+ * Renders a button that runs a slow action, and shows a spinner meanwhile. The button is never really disabled, so that
+ * it keeps the keyboard focus.
  * @param {import("./page.js").Page} page
  * @param {string} label
  * @param {() => unknown} work
@@ -154,7 +150,7 @@ export function grid(label, columns, rows) {
  */
 export function action(page, label, work, { sign, primary } = {}) {
   const busy = page.isBusy(label);
-  // A page stays on the screen while the next one loads, but it can send no more requests.
+  // A page stays visible while the next page loads, but its signal is aborted, so it can send no more requests.
   const ended = page.signal.aborted;
   return html`<button type="button" class=${primary ? "send" : ""} aria-disabled=${busy || ended} @click=${() => ended || page.act(label, work)}>
     ${busy ? html`<span class="spinner"></span>` : sign ? icon(sign) : nothing}${label}
@@ -162,9 +158,9 @@ export function action(page, label, work, { sign, primary } = {}) {
 }
 
 /**
- * A listener for the submit of a form.
- *
- * @param {(field: (name: string) => string) => unknown} use gets a function that reads the form's fields
+ * Returns a listener for a form's submit event, which calls `use` instead of submitting the form.
+ * @param {(field: (name: string) => string) => unknown} use receives a function that returns a field's value by its
+ *     name
  */
 export function submitted(use) {
   return (/** @type {SubmitEvent} */ event) => {
@@ -175,8 +171,7 @@ export function submitted(use) {
 }
 
 /**
- * Lets the browser save a file.
- *
+ * Makes the browser download a file that consists of the concatenated pieces.
  * @param {string} name
  * @param {(string | Uint8Array)[]} pieces
  */
@@ -188,8 +183,9 @@ export function download(name, pieces) {
 }
 
 /**
+ * Renders a button that downloads a file.
  * @param {string} label
- * @param {string} name of the file
+ * @param {string} name the file's name
  * @param {() => (string | Uint8Array)[]} pieces
  */
 export const saveButton = (label, name, pieces) =>

@@ -1,4 +1,4 @@
-// The page on which the user pins a key and a checkpoint.
+// The Trust page, on which the user pins a public key and a checkpoint in this browser.
 
 import { savedText } from "./client/verifier/saved.js";
 import { html, nothing } from "./lit/lit-html.js";
@@ -21,8 +21,7 @@ import {
 const FILE_BYTES_MAX = 1 << 20;
 
 /**
- * A field for a text that the user may also have as a file.
- *
+ * Renders a text area, and a file chooser that fills the text area from a file.
  * @param {Page} page
  * @param {string} name
  * @param {string} label

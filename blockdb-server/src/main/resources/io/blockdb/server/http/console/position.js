@@ -1,18 +1,25 @@
-// Where the user was in each entry of the browser's history. The browser cannot restore that, because the rows come later.
+// Saves and restores the scroll position, focused link and list lengths for each entry of the browser's history. The
+// browser cannot restore them itself, because the rows are loaded asynchronously.
 
 /** @typedef {{lengths: Map<string, number>, top?: number, lefts?: number[], link?: string | null}} Position */
 
 /** @type {Map<number, Position>} */
 const positions = new Map();
 
-/** @type {Position | undefined} That of the page on the screen, which stays while the next one loads. */
+/**
+ * The position record of the visible page, which remains visible while the next page loads.
+ * @type {Position | undefined}
+ */
 let onScreen;
 
 history.scrollRestoration = "manual";
 
 const grids = () => [...document.querySelectorAll("main .scroll")];
 
-/** @returns {Position} */
+/**
+ * Returns the position record of the browser's current history entry, creating it if necessary.
+ * @returns {Position}
+ */
 export function currentPosition() {
   if (history.state === null) {
     history.replaceState(Math.random(), "");

@@ -1,5 +1,5 @@
-// Reads with the client's proofs, and turns what the client says about its answers into marks. Nothing here compares a proof
-// with an answer: a marked row is an entry that the client has returned.
+// Reads data through the verifying client, and converts the client's verdicts to the proof status marks of rows and
+// lists. This file verifies no proof itself: a row marked as verified is always an entry that the client returned.
 
 import { BlockDbError, UnprovedError } from "./client/index.js";
 import { parseAuthor } from "./client/verifier/author.js";
@@ -19,21 +19,24 @@ import { digits, explained } from "./text.js";
  */
 
 /**
- * Where a page gets its entries.
- *
+ * The clients from which a page reads its entries.
  * @typedef {object} Source
- * @property {BlockDb} db proves each entry by its receipt, unless there is a `problem`
- * @property {BlockDb} [states] proves that nothing is missing
- * @property {string} [problem] why nothing is checked
+ * @property {BlockDb} db verifies each entry by its receipt, unless `problem` is set
+ * @property {BlockDb} [states] reads with state proofs, which also show completeness
+ * @property {string} [problem] why no proofs are checked; undefined if they are
  */
 
-/** A browser has six connections to a server. The others are for the user's next click. */
+/**
+ * The maximum number of concurrent requests made through `inTurn`. A browser opens six connections to a server, and two
+ * are left free for the user's next click.
+ */
 const RECEIPTS_AT_ONCE = 4;
 
 /** @type {Promise<unknown>[]} */
 const queues = Array.from({ length: RECEIPTS_AT_ONCE }, () => Promise.resolve());
 
 /**
+ * Runs `work` in one of `RECEIPTS_AT_ONCE` queues, chosen round-robin, to limit the number of concurrent requests.
  * @template T
  * @param {() => Promise<T>} work
  */
@@ -44,17 +47,16 @@ export function inTurn(work) {
 }
 
 /**
- * The source that takes the server's word.
- *
- * @param {string} problem
+ * Returns a `Source` that checks no proofs.
+ * @param {string} problem the reason, which is shown to the user
  * @returns {Source}
  */
 export const unproved = (problem) => ({ db: connect({ timeout: SEARCH_TIMEOUT }), problem });
 
 /**
- * Loads something with proofs. If the browser or the server can make none at present, it loads it without. A proof that is
- * not valid is an error.
- *
+ * Calls `load` with clients that check proofs. If the browser cannot check proofs, or the server cannot currently
+ * supply them, calls `load` with an unverified client instead. An invalid proof is an error, and never causes that
+ * fallback.
  * @template T
  * @param {Page} page
  * @param {(source: Source) => Promise<T>} load
@@ -73,8 +75,8 @@ export async function withProofs(page, load) {
 }
 
 /**
- * Takes a list apart into the portions that the user asks for. After a failure it gives no more, so it never skips one.
- *
+ * Splits an iterator's items into pages on demand. After a failure, every further call fails too, so that no item is
+ * silently skipped.
  * @template [E=Entry]
  */
 export class Pager {
@@ -90,6 +92,7 @@ export class Pager {
   }
 
   /**
+   * Returns up to `count` further items, each passed through `convert`, and updates `more`.
    * @template T
    * @param {number} count
    * @param {(entry: E) => Promise<T>} convert
@@ -115,8 +118,8 @@ export class Pager {
 const provedNames = new WeakMap();
 
 /**
- * An entry has only the id of its author. Auditors can prove the name, and others are shown no name but their own.
- *
+ * Returns the name of an entry's author, because the entry stores only the principal's id. For auditors, the name is
+ * verified by a receipt. Other users get only their own name, and undefined for anybody else.
  * @param {Page} page
  * @param {BlockDb} db
  * @param {string} author
@@ -137,7 +140,8 @@ export async function provedName(page, db, author) {
     );
   }
   const name = await names.get(id);
-  // The name of an account of single sign-on is erasable, and no receipt has it.
+  // The name of a single sign-on account is erasable, so its receipt has only a placeholder. Use the unverified name
+  // from the server's list.
   const listed = name === `sso-${id}` ? (await principalsOf(page)).get(id) : undefined;
   return listed && listed !== name ? `${listed} (name not verified)` : name;
 }
@@ -163,12 +167,11 @@ async function receiptOf({ signal }, db, { table, key, sequence, ledgerId }) {
 }
 
 /**
- * An entry of the client as a page shows it, with its mark.
- *
+ * Converts an entry that the client has read to a revision for display, together with its proof status.
  * @param {Page} page
  * @param {Source} source
  * @param {Entry} given
- * @param {boolean} [showsValue] default: whether the user may read it
+ * @param {boolean} [showsValue] whether to include the value. Default: whether the user may read the table
  * @returns {Promise<Checked>}
  */
 export async function checkedOf(page, source, given, showsValue = page.user.reads(given.table)) {
@@ -176,7 +179,8 @@ export async function checkedOf(page, source, given, showsValue = page.user.read
     const revision = (await naming(page))(revisionOfEntry(given, showsValue));
     return { revision, check: notChecked(page, source.problem) };
   }
-  // A proved read gives no time, even for a late write of a transaction, which has a receipt.
+  // Fetch the receipt unless the entry has both a receipt and a timestamp. A read with state proofs returns no
+  // timestamp, even where it returns a receipt (for a cross-shard write that its shard applied after the snapshot).
   const isWhole = given.proof?.receipt && given.timestamp !== undefined;
   const entry = isWhole ? given : await receiptOf(page, source.db, given);
   const { sequence, height = 0, author = "", state, proof } = entry;
@@ -202,11 +206,12 @@ export async function checkedOf(page, source, given, showsValue = page.user.read
 }
 
 /**
- * Replaces what a route without proofs has listed with the proved entry. If that fails, the row stays and its mark says so.
- *
+ * Fetches the receipt of an entry that the server listed without proof, and returns the verified entry. On failure,
+ * returns the listed entry with a proof status that reports the error.
  * @param {Page} page
  * @param {Revision} listed
- * @param {{showsValue?: boolean, block?: number}} [options] `block` is the one that the page is about
+ * @param {{showsValue?: boolean, block?: number}} [options] `block` is the height of the block that must contain the
+ *     entry
  * @returns {Promise<Checked>}
  */
 export async function proveListed(page, listed, { showsValue = false, block } = {}) {
@@ -225,11 +230,11 @@ export async function proveListed(page, listed, { showsValue = false, block } = 
 }
 
 /**
- * What is known about a list as a whole, from the client's verdict.
- *
+ * Converts the client's verdict on a list to a finding about the list's completeness.
  * @param {Source} source
  * @param {Verdict} verdict
- * @param {{checked: string[], advice: string}} words what a proof of completeness shows, and how to get one
+ * @param {{checked: string[], advice: string}} words the sentences that say what a completeness proof shows, and the
+ *     advice on how to get such a proof
  * @returns {Finding}
  */
 export function completenessOf({ problem }, verdict, { checked, advice }) {
@@ -237,7 +242,7 @@ export function completenessOf({ problem }, verdict, { checked, advice }) {
     return { state: "unchecked", label: "Not checked", problem };
   }
   const { unproved, heights } = verdict;
-  // Each row has a mark of its own, which says whether its value is missing.
+  // Withheld values do not affect completeness, and each row's own mark reports them.
   unproved.delete("withheld");
   const open = verdict.sentences();
   if (unproved.has("complete") || heights.size === 0) {
@@ -258,12 +263,11 @@ export function completenessOf({ problem }, verdict, { checked, advice }) {
 }
 
 /**
- * The mark of a list: the worst of its rows, and of what is known about it as a whole.
- *
+ * Returns the proof status of a list: the worst of its rows' findings and the finding about its completeness.
  * @param {Page} page
  * @param {Check[]} rows
- * @param {Finding} list
- * @param {string} [where] the rows are
+ * @param {Finding} list the finding about the list's completeness
+ * @param {string} [where] a phrase that says where the rows are, for the explanation
  */
 export function checkList(page, rows, list, where = "on this page") {
   return new Check(page, async () => {
@@ -284,9 +288,8 @@ export function checkList(page, rows, list, where = "on this page") {
 }
 
 /**
- * Stands for a proof that nothing is missing, where there is none.
- *
- * @param {string} why
+ * Returns the finding for a list whose entries are verified individually, but which has no completeness proof.
+ * @param {string} why a sentence that says what remains unverified
  * @returns {Finding}
  */
 export const notComplete = (why) => ({ state: "partly", label: "Verified one by one", open: [why] });

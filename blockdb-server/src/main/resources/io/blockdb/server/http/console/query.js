@@ -1,4 +1,5 @@
-// What the address of a table asks for, and the same as the options of a search.
+// Converts between the URL parameters of the Records page, the `Query` that they describe, and the client's search
+// options.
 
 import { quote } from "./client/index.js";
 
@@ -8,19 +9,22 @@ import { quote } from "./client/index.js";
  * @typedef {{field: string, test: string, value: string}} Filter `test` is a name in TESTS
  * @typedef {object} Query
  * @property {string} prefix
- * @property {string} text that any field must contain
+ * @property {string} text a string that at least one field must contain
  * @property {string} at a date in UTC, or a time; empty for the present
  * @property {Filter[]} filters
- * @property {string} sort a field, perhaps with :number or :time; empty for the key
+ * @property {string} sort the field to sort by, optionally with :number or :time; empty to sort by key
  * @property {boolean} descending
- * @property {string} sum a field
- * @property {string} group a field, perhaps with :day, :month or :year
- * @property {boolean} nocase whether filters of texts ignore upper and lower case
+ * @property {string} sum the field to sum; empty for none
+ * @property {string} group the field to group by, optionally with :day, :month or :year; empty for none
+ * @property {boolean} nocase whether text filters ignore case
  * @property {boolean} deleted whether deleted records are shown too
  * @property {string[]} columns the fields to show; empty for all
  */
 
-/** @type {Map<string, {kind?: Kind, words: string, sign: Sign, input: string}>} What a filter can ask of a field. */
+/**
+ * The comparisons that a filter can apply to a field, by their names in the URL.
+ * @type {Map<string, {kind?: Kind, words: string, sign: Sign, input: string}>}
+ */
 export const TESTS = new Map([
   ["is", { kind: "text", words: "is", sign: "=", input: "text" }],
   ["not", { kind: "text", words: "is not", sign: "!=", input: "text" }],
@@ -41,7 +45,11 @@ export const TESTS = new Map([
   ["filled", { words: "is not empty", sign: "is not empty", input: "none" }],
 ]);
 
-/** @type {Record<string, [RegExp, string]>} An address may come from anybody, and its values go into a condition. */
+/**
+ * The pattern and description of valid filter values, by input type. A URL is untrusted, and its values are inserted
+ * into a query condition, so they must be validated.
+ * @type {Record<string, [RegExp, string]>}
+ */
 const FORMS = {
   number: [/^-?(\d{1,100}(\.\d{1,100})?|\.\d{1,100})$/, "a number such as 1200.50"],
   month: [/^\d{4}-(0[1-9]|1[0-2])$/, "a month such as 2026-03"],
@@ -54,12 +62,14 @@ const FIELD = /^(?:(?:[\p{L}\p{Nd}_$@/-]+|"(?:[^"]|"")*")(?:\.(?!$)|$))+$/u;
 /** @type {Record<Kind, string>} */
 const SUFFIXES = { text: "", number: ":number", date: ":time", boolean: "" };
 
-/** @param {import("./fields.js").Column} column */
+/**
+ * Returns a column's field name with the type suffix that queries need, such as `amount:number`.
+ * @param {import("./fields.js").Column} column
+ */
 export const typed = ({ field, kind }) => field + SUFFIXES[kind];
 
 /**
- * Splits a name such as `date:month`.
- *
+ * Splits a name such as `date:month` into the field and its suffix, which is empty if there is none.
  * @param {string} name
  */
 export function split(name) {
@@ -104,8 +114,8 @@ export function paramsOf(table, { filters, columns, ...others }) {
 }
 
 /**
- * The condition that a filter stands for. A date in a condition is its whole day.
- *
+ * Converts a filter to a query condition, or throws if the filter is malformed. A date in a condition stands for the
+ * whole day.
  * @param {Filter} filter
  * @param {boolean} [nocase]
  */
@@ -126,14 +136,14 @@ export function conditionOf({ field, test, value }, nocase) {
     return `${name} ${sign} ${kind === "text" ? quote(value) : value}`;
   }
   const [year, month] = value.split("-").map(Number);
-  // The calendar repeats after 400 years, and Date takes small years for those after 1900.
+  // Compute the month's length in an equivalent year: the calendar repeats every 400 years, and Date maps years below
+  // 100 to 1900 and later.
   const days = new Date(Date.UTC(2000 + (year % 400), month, 0)).getUTCDate();
   return `${name} >= ${value}-01 and ${name} <= ${value}-${days}`;
 }
 
 /**
- * The options of the client's search. They are undefined where the query asks for nothing.
- *
+ * Converts a query to the client's search options. Options that the query does not use are undefined.
  * @param {Query} query
  */
 export function searchOf({ text, filters, sort, descending, group, sum, nocase }) {

@@ -1,4 +1,4 @@
-// One record: what it has now, and who changed what and when.
+// The page of one record, which shows its current value, and who changed what and when.
 
 import { formButton } from "./admin.js";
 import { startsWith } from "./client/reads.js";
@@ -51,13 +51,12 @@ function links({ user }, { revision: { sequence, ledger, height, value }, batch 
 }
 
 /**
- * The write of a revision, and its expiry and erasure if there were such.
- *
+ * Returns the timeline events of one revision: its write, and its expiry and erasure if they have happened.
  * @param {Page} page
  * @param {Change} change
- * @param {Revision | undefined} before
- * @param {number} until when the next revision came; now for the newest one
- * @param {string} first the verb for a revision without one before it
+ * @param {Revision | undefined} before the previous revision, if any
+ * @param {number} until the time of the next revision, or now for the latest, in microseconds since the Unix epoch
+ * @param {string} first the verb to show if there is no previous revision
  * @returns {TimelineEvent[]}
  */
 function eventsOf(page, change, before, until, first) {
@@ -117,7 +116,10 @@ function timeline(page, { changes, more }, first) {
   </ol>`;
 }
 
-/** @param {History} history */
+/**
+ * Renders the "Now" card, with the record's current value or the reason why it has none.
+ * @param {History} history
+ */
 function present({ changes, more, present: read, check }) {
   /** @type {Change | undefined} */
   const newest = more ? read : changes.at(-1);
@@ -142,12 +144,12 @@ function present({ changes, more, present: read, check }) {
 }
 
 /**
- * The buttons that change the record, as far as the user and the table allow that.
- *
+ * Renders the buttons that correct the record and erase its values, where the user's permissions and the table's
+ * settings allow.
  * @param {Page} page
  * @param {import("./revisions.js").Table} table
  * @param {History} history
- * @param {boolean} held
+ * @param {boolean} held whether a legal hold covers the record
  */
 function editButtons(page, table, history, held) {
   const { changes, more } = history;

@@ -1,4 +1,4 @@
-// What the console shows instead of a server that contradicts the pinned key or checkpoint.
+// The page that replaces the console's content when the server contradicts the pinned public key or checkpoint.
 
 import { LedgerConflictError, StaleCheckpointError } from "./client/index.js";
 import { html, nothing } from "./lit/lit-html.js";

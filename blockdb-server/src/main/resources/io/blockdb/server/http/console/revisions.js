@@ -1,4 +1,5 @@
-// One write of a record as a page shows it, and the tables that have such records.
+// Defines `Revision`, one write of a record as pages display it, and fetches and renders authors, tables and legal
+// holds.
 
 import { parseAuthor, quotedIfUnusual } from "./client/verifier/author.js";
 import { base64 } from "./client/verifier/bytes.js";
@@ -7,28 +8,26 @@ import { icon, stored } from "./parts.js";
 import { counted } from "./text.js";
 
 /**
- * What is undefined here is not on the screen.
- *
+ * One write of a record, as pages display it. Undefined properties are not displayed.
  * @typedef {object} Revision
  * @property {string} table
  * @property {Uint8Array} key
  * @property {number} sequence
  * @property {boolean} deleted
- * @property {Uint8Array | null} [value] null if it is deleted, erased or withheld
+ * @property {Uint8Array | null} [value] null if the value is deleted, erased or withheld
  * @property {boolean} [withheld] whether the value is missing without a proved erasure
- * @property {string} author an id, perhaps with an end user; empty if none is recorded
+ * @property {string} author the principal's id, optionally with an end user; empty if no author is recorded
  * @property {string} [authorName]
  * @property {number} [timestamp]
  * @property {number} [height]
- * @property {number} [expiresAt] only undefined if it never expires
+ * @property {number} [expiresAt] undefined only if the value never expires
  * @property {string} [ledger]
  */
 
 /**
- * An entry that a route of the ledger lists, in base64.
- *
+ * An entry as the `ledger/` routes list it, with its key in base64.
  * @typedef {{key: string, table: string, kind?: string, sequence_number: number, height?: number, timestamp?: number,
- *   author?: string}} Listed
+ *     author?: string}} Listed
  */
 
 /**
@@ -48,8 +47,9 @@ export function revisionOf({ table, key, sequence_number: sequence, kind, author
 }
 
 /**
- * @param {import("./client/index.js").Entry} entry that the client has read
- * @param {boolean} readable whether the user may read its value
+ * Converts an entry that the client has read to a `Revision`.
+ * @param {import("./client/index.js").Entry} entry
+ * @param {boolean} readable whether the user may read the entry's value
  * @returns {Revision}
  */
 export function revisionOfEntry(entry, readable) {
@@ -63,8 +63,8 @@ export function revisionOfEntry(entry, readable) {
 const listedNames = new WeakMap();
 
 /**
- * The names of the principals by their ids, as far as the user may know them. They are the server's word.
- *
+ * Returns the principals' names by id, as the server reports them without proof. Auditors get all names, and other
+ * users only their own.
  * @param {import("./page.js").Page} page
  */
 export async function principalsOf(page) {
@@ -78,8 +78,7 @@ export async function principalsOf(page) {
 }
 
 /**
- * Returns a function that adds such a name to a revision.
- *
+ * Returns a function that copies a revision and adds its author's unverified name.
  * @param {import("./page.js").Page} page
  */
 export async function naming(page) {
@@ -123,8 +122,7 @@ export function authorText({ author, authorName }) {
 export const byAuthor = (revision) => (revision.author ? html`by ${authorOf(revision)}` : nothing);
 
 /**
- * The tables of the clients that the user may see.
- *
+ * Fetches the tables that the user may see, excluding system tables.
  * @param {import("./page.js").Page} page
  * @param {{sizes?: boolean}} [query]
  */
@@ -135,8 +133,8 @@ export async function tablesOf({ db, user, signal }, query) {
 }
 
 /**
- * The table with a name, as the server describes it. It does not list its own tables.
- *
+ * Fetches a table's description, or throws if the table does not exist or the user may not see it. The server does not
+ * list system tables, so those get a default description.
  * @param {import("./page.js").Page} page
  * @param {string} name
  * @returns {Promise<Table>}
@@ -155,8 +153,7 @@ export async function tableNamed({ db, user, signal }, name) {
 }
 
 /**
- * The holds that stand, if the user may know them.
- *
+ * Fetches the legal holds that are in effect. Returns none unless the user is an auditor or admin.
  * @param {import("./page.js").Page} page
  * @returns {Promise<Hold[]>}
  */
@@ -169,13 +166,17 @@ export async function holdsOf({ db, user, signal }) {
   }));
 }
 
-/** @param {string} period such as "10y" */
+/**
+ * Spells out a period, such as "10 years" for "10y".
+ * @param {string} period
+ */
 export function inWords(period) {
   const unit = { y: "year", d: "day", h: "hour", s: "second" }[period.slice(-1)];
   return unit ? counted(Number.parseInt(period, 10), unit) : period;
 }
 
 /**
+ * Renders a table's settings and its number of legal holds as tags.
  * @param {Table} table
  * @param {Hold[]} holds
  */

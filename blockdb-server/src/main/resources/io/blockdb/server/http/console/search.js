@@ -1,4 +1,4 @@
-// The controls above a list. Each one changes the address, and the page follows that.
+// The search and filter controls above a list. Each control changes the URL, which reloads the page with the new query.
 
 import { writtenName } from "./client/find/fields.js";
 import { labelOf } from "./fields.js";
@@ -20,8 +20,8 @@ import { inputOf, localTime, momentOf, zone } from "./zone.js";
 const SAMPLE = 25;
 
 /**
- * Some records whose fields the controls offer. No mark covers them, and without them the page still works.
- *
+ * Fetches a table's first records, so that the controls can offer their fields. The records are unverified. A failure
+ * gives an empty sample, because the page works without one.
  * @param {import("./page.js").Page} page
  * @param {string} table
  * @param {string} prefix
@@ -31,9 +31,12 @@ export function sampleOf({ db, signal }, table, prefix) {
   return first.take(SAMPLE, async (entry) => entry).catch(() => []);
 }
 
-/** The fields that a search could not read everywhere. */
+/** Collects the fields that a search found missing or unreadable in some records, and renders a warning for each. */
 export class Gaps {
-  /** @type {Map<string, number>} At least how often. */
+  /**
+   * For each field, a lower bound on the number of records in which it was missing or unreadable.
+   * @type {Map<string, number>}
+   */
   #counts = new Map();
 
   /** @param {import("./client/index.js").Gap[]} gaps */
@@ -44,7 +47,10 @@ export class Gaps {
     }
   };
 
-  /** @param {"record" | "value"} noun what was searched */
+  /**
+   * Renders a warning for each field that was missing or unreadable.
+   * @param {"record" | "value"} noun what the search examined
+   */
   view(noun) {
     return [...this.#counts].map(([field, count]) => {
       const lack =
@@ -63,15 +69,19 @@ export const searchField = (label, name, value) =>
 
 export const SEARCH_BUTTON = html`<button class="send">${icon("search")}Search</button>`;
 
-/** @param {string} name such as `date:month` */
+/**
+ * Returns the label of a grouping, such as "date (month)" for `date:month`.
+ * @param {string} name
+ */
 export function groupLabel(name) {
   const { field, suffix } = split(name);
   return labelOf(field) + (suffix ? ` (${suffix})` : "");
 }
 
 /**
+ * Renders a labelled drop-down list. If `chosen` is not among the options, it is added.
  * @param {string} label
- * @param {string[][]} options values and their texts
+ * @param {string[][]} options pairs of value and label
  * @param {string} chosen
  * @param {(value: string) => void} choose
  */
@@ -89,9 +99,8 @@ function choice(label, options, chosen, choose) {
 }
 
 /**
- * What the user has entered as text, prefix and date. Every other control applies that too, so the form never says something else than
- * the list below it.
- *
+ * Returns the search text, key prefix and date that are currently typed into the form. Every other control applies them
+ * too, so that the form always matches the list below it.
  * @returns {Partial<Query>}
  */
 export function typedIn() {
@@ -124,8 +133,7 @@ const filterInWords = ({ field, test, value }) =>
 export const hasTextFilter = ({ filters }) => filters.some(({ test }) => TESTS.get(test)?.kind === "text");
 
 /**
- * The button that lets the user choose the columns.
- *
+ * Renders the button that opens a dialog for choosing the visible columns.
  * @param {import("./page.js").Page} page
  * @param {Column[]} all
  * @param {Column[]} shown
@@ -148,18 +156,21 @@ export function columnChooser(page, all, shown, go) {
 }
 
 /**
- * Returns the view of the controls.
- *
+ * Returns a function that renders the search card: a page's own form, followed by the controls for filters, sums and
+ * groups.
  * @param {import("./page.js").Page} page
  * @param {Query} query
  * @param {Column[]} columns the fields to offer
  * @param {Go} go
- * @param {{form: unknown, asked: string[], groups?: boolean}} options the form above the filters, what it asks for in words, and
- *   whether the totals can have groups
+ * @param {{form: unknown, asked: string[], groups?: boolean}} options `form` is the page's own form, `asked` describes
+ *     that form's criteria in words, and `groups` enables "Group by"
  */
 export function searchView(page, query, columns, go, options) {
   let fields = columns.filter(({ field }) => field !== "");
-  /** @type {{column: Column, test: string, value: string} | undefined} The filter that the user is building. */
+  /**
+   * The filter that the user is composing; undefined while the filter form is closed.
+   * @type {{column: Column, test: string, value: string} | undefined}
+   */
   let draft;
   const testsOf = (/** @type {Column} */ { kind }) => [...TESTS].filter(([, test]) => (test.kind ?? kind) === kind);
   const begin = (/** @type {Column} */ column) => {
@@ -167,7 +178,11 @@ export function searchView(page, query, columns, go, options) {
     page.redraw();
   };
 
-  /** @param {Column} column Quotes tell the name "a.b" from the field b within a. */
+  /**
+   * Returns a column's value and label for a drop-down list. The label keeps its quotes if they are needed to
+   * distinguish a field named "a.b" from the field b nested in a.
+   * @param {Column} column
+   */
   const optionOf = ({ field }) => [
     field,
     fields.some((other) => other.field === labelOf(field)) ? field : labelOf(field),
@@ -265,7 +280,7 @@ export function searchView(page, query, columns, go, options) {
     )
     .map((name) => [name, groupLabel(name)]);
 
-  // On a phone the controls would fill the first screen. So there they are folded, and the results come first.
+  // On a phone, the controls would fill the first screen, so they start collapsed there.
   let unfolded = false;
   const fold = () => {
     unfolded = !unfolded;

@@ -1,4 +1,4 @@
-// The connection to the server that has sent this page, and what the user may do there.
+// Access to the server that served the console: clients, login and logout, and the user's permissions.
 
 import { BlockDb, RefusedError } from "./client/index.js";
 import { storedLogin, storeLogin } from "./session.js";
@@ -10,16 +10,15 @@ import { storedLogin, storeLogin } from "./session.js";
 
 const ADDRESS = new URL(".", document.baseURI).href;
 
-/** In milliseconds. A search may read a whole table. */
+/** The timeout of a search, in milliseconds. It is long because a search may scan a whole table. */
 export const SEARCH_TIMEOUT = 120_000;
 
-/** Whether the server accepts no connection without the browser's certificate. */
+/** Whether the server has turned out to require the browser's TLS client certificate. */
 let needsCertificate = false;
 
 /**
- * Sends the browser's own credentials only if they are needed. Otherwise the browser would interrupt the page to ask for a
- * password.
- *
+ * Calls `fetch`, and includes the browser's own credentials (stored password or client certificate) only if they are
+ * needed. Otherwise the browser would interrupt the page with a password prompt.
  * @param {string} url
  * @param {RequestInit} init
  */
@@ -38,9 +37,8 @@ async function send(url, init) {
 }
 
 /**
- * A client with the user's login. It gives up soon, because somebody is waiting. It logs no warnings, because the pages
- * show them.
- *
+ * Creates a client with the user's login. It retries only briefly, because the user is waiting, and logs no warnings,
+ * because the pages show them.
  * @param {import("./client/index.js").Options} [options]
  */
 export function connect(options = {}) {
@@ -49,8 +47,7 @@ export function connect(options = {}) {
 }
 
 /**
- * Reads a report on the server's health. The client would take one with the status 503 for a refusal, and drop what it says.
- *
+ * Fetches a health report. It bypasses the client, which would treat the status 503 as an error and discard the report.
  * @template T
  * @param {"health" | "cluster/health"} path
  * @param {AbortSignal} signal
@@ -61,8 +58,7 @@ export async function healthReport(path, signal) {
 }
 
 /**
- * The answer to a request; undefined if the server refuses it with one of some statuses.
- *
+ * Returns a request's response, or undefined if the server rejects the request with one of the given HTTP statuses.
  * @template T
  * @param {number[]} statuses
  * @param {Promise<T>} request
@@ -74,7 +70,10 @@ export function unless(statuses, request) {
   );
 }
 
-/** The rights of the user, as docs/operate/auth.md gives them. They choose what the pages offer; the server enforces them. */
+/**
+ * The user's permissions, as defined in docs/operate/auth.md. They only determine what the pages offer; the server
+ * enforces them.
+ */
 export class User {
   /** @param {Who} who */
   constructor(who) {
@@ -84,14 +83,18 @@ export class User {
   }
 
   /**
+   * Returns whether the user has a role for a table.
    * @param {Grant["role"]} role
-   * @param {string} [table] default: any
+   * @param {string} [table] default: any table
    */
   #has(role, table) {
     return this.who.grants.some((grant) => grant.role === role && (!table || (grant.table ?? table) === table));
   }
 
-  /** @param {string} [table] default: any table of a client */
+  /**
+   * Returns whether the user may read a table's values.
+   * @param {string} [table] default: any table other than a system table
+   */
   reads(table) {
     if (table?.startsWith("_")) {
       return this.audits && table !== "_credentials" && table !== "_parts";
@@ -100,23 +103,25 @@ export class User {
   }
 
   /**
-   * Whether the user may see keys, authors and proofs.
-   *
-   * @param {string} [table] default: any
+   * Returns whether the user may see a table's keys, authors and proofs.
+   * @param {string} [table] default: any table
    */
   sees(table) {
     return this.audits || this.reads(table);
   }
 
-  /** @param {string} [table] default: any */
+  /**
+   * Returns whether the user may write to a table.
+   * @param {string} [table] default: any table
+   */
   writes(table) {
     return this.isAdmin || this.#has("writer", table);
   }
 }
 
 /**
- * Asks the server who the user is. Undefined if it demands a login.
- *
+ * Fetches the user's identity and permissions, and discards a stored login that is no longer valid. Returns undefined
+ * if the server requires a login.
  * @param {AbortSignal} [signal]
  * @returns {Promise<User | undefined>}
  */
@@ -139,13 +144,16 @@ export async function logIn(username, password) {
   /** @type {{token: string, name: string, expires_at: number}} */
   const session = await connect({ token: undefined, retryFor: 0 }).request("auth/login", {
     body: { username, password },
-    // Checking a password is slow on purpose, and slower on a busy server.
+    // Password hashing is deliberately slow, and slower still on a busy server.
     timeout: 60_000,
   });
   storeLogin({ token: session.token, name: session.name, expiresAt: session.expires_at });
 }
 
-/** Lets the browser send the password that it has for this server, or ask for one. */
+/**
+ * Logs in with HTTP Basic authentication: the browser sends the password that it has stored for this server, or prompts
+ * for one.
+ */
 export async function logInWithBrowser() {
   storeLogin({ token: "", name: "", expiresAt: 0 });
   const name = (await whoAmI())?.who.name;
@@ -155,12 +163,15 @@ export async function logInWithBrowser() {
   storeLogin({ token: "", name, expiresAt: 0 });
 }
 
-/** Forgets the login in any case, and ends its session on the server. */
+/**
+ * Discards the stored login, and then ends its session on the server. The login is discarded even if that request
+ * fails.
+ */
 export async function logOut() {
   const [db, token] = [connect(), storedLogin()?.token];
   storeLogin(undefined);
   if (token) {
-    // A token of single sign-on has no session.
+    // Ignore a rejection: the session may have ended already, and a single sign-on token has no session.
     await unless([401, 409], db.request("auth/logout", { body: {} }));
   }
 }

@@ -1,20 +1,29 @@
-// The login that all pages of a server share, in all tabs. This file imports nothing and sends no request, because the page
-// /check has it in its one script.
+// Stores the login that all pages and tabs of one server share. This file has no imports and sends no requests, because
+// it is inlined into the self-contained /check page.
 
 /**
  * @typedef {object} Login
- * @property {string} token of a session; empty if the browser sends its own password
+ * @property {string} token the bearer token; empty if the browser sends its own password
  * @property {string} name
  * @property {number} expiresAt in microseconds since the Unix epoch; 0 if that is not known
  */
 
-/** Several servers may share an origin behind a proxy. */
+/**
+ * The localStorage key of the login. It includes the base path, because several servers may share an origin behind a
+ * proxy.
+ */
 const LOGIN_ITEM = "blockdb login " + new URL(document.baseURI).pathname.replace(/[^/]*$/, "");
 
-/** @type {string | null} The login of this page, in a browser that refuses to store anything. */
+/**
+ * The login as JSON, kept in memory if the browser denies access to localStorage.
+ * @type {string | null}
+ */
 let unstoredLogin = null;
 
-/** @returns {Login | undefined} */
+/**
+ * Returns the stored login, or undefined if there is none or it has expired.
+ * @returns {Login | undefined}
+ */
 export function storedLogin() {
   try {
     const login = JSON.parse(unstoredLogin ?? localStorage.getItem(LOGIN_ITEM) ?? "null");
@@ -24,7 +33,10 @@ export function storedLogin() {
   }
 }
 
-/** @param {Login | undefined} login undefined forgets it */
+/**
+ * Stores the login for all tabs.
+ * @param {Login | undefined} login undefined removes the stored login
+ */
 export function storeLogin(login) {
   try {
     if (login) {
@@ -37,14 +49,17 @@ export function storeLogin(login) {
   }
 }
 
-/** @param {() => void} listener is called when another tab logs in or out */
+/**
+ * Registers a listener that is called when another tab logs in or out.
+ * @param {() => void} listener
+ */
 export function onLoginElsewhere(listener) {
   addEventListener("storage", ({ key }) => (key === LOGIN_ITEM || key === null) && listener());
 }
 
 /**
- * On a page beside the console, makes a link say who is logged in, or lead to the login and back.
- *
+ * Keeps the login link of the /docs or /check page up to date. The link shows who is logged in, or leads to the
+ * console's login form and back.
  * @param {HTMLAnchorElement} link
  * @param {"docs" | "check"} page
  */

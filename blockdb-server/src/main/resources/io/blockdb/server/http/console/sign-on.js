@@ -1,5 +1,5 @@
-// The login at the company's provider: OpenID Connect's authorization code with PKCE (RFC 7636). The browser fetches the
-// access token itself, so the server needs no secret.
+// Single sign-on at an identity provider, using OpenID Connect's authorization code flow with PKCE (RFC 7636). The
+// browser fetches the access token itself, so the server needs no client secret.
 
 import { RefusedError } from "./client/index.js";
 import { connect } from "./server.js";
@@ -25,7 +25,7 @@ const randomText = () => base64Url(crypto.getRandomValues(new Uint8Array(32)));
 /** @returns {Promise<{passwords: boolean, oidc?: Provider}>} */
 export const loginMethods = () => connect({ token: undefined }).request("auth/methods");
 
-/** Sends the browser to the provider. */
+/** Starts a single sign-on by redirecting the browser to the identity provider. */
 export async function beginSignOn() {
   const provider = (await loginMethods()).oidc;
   if (!provider?.authorization_endpoint) {
@@ -58,7 +58,10 @@ export async function beginSignOn() {
   location.assign(url);
 }
 
-/** Logs in if the provider has just sent the browser back, and restores the address that the user had asked for. */
+/**
+ * Completes a single sign-on if the identity provider has just redirected the browser back, and restores the URL that
+ * the user originally requested.
+ */
 export async function finishSignOn() {
   const answer = new URLSearchParams(location.search);
   if (!answer.has("state")) {
@@ -90,6 +93,7 @@ const refusal = (answer) =>
   new Error(`The provider has refused the login: ${answer.error_description ?? answer.error}`);
 
 /**
+ * Exchanges an authorization code for an access token at the identity provider.
  * @param {Attempt} attempt
  * @param {string} code
  */
@@ -116,8 +120,8 @@ async function accessToken({ provider, verifier }, code) {
 }
 
 /**
- * What an admin needs to know about a refused token. The server leaves it out, because it logs its refusals.
- *
+ * Returns a hint that helps an admin diagnose a rejected token: its subject, or that it is not a JWT. The server omits
+ * the subject from its error messages, because they are logged.
  * @param {string} token
  */
 function describe(token) {

@@ -1,4 +1,4 @@
-// Shows one step in the life of a record: who took it, when, and what it did to the value.
+// Renders one event in a record's history: who caused it, when, and how it changed the value.
 
 import { html, nothing } from "./lit/lit-html.js";
 import { time } from "./parts.js";
@@ -9,8 +9,9 @@ import { differencesView, fieldsView } from "./values.js";
 const TONES = { added: "", changed: "warn", deleted: "bad", expired: "", erased: "bad" };
 
 /**
+ * Renders the values that an event added, changed or removed.
  * @param {import("./change-list.js").Step} step
- * @param {boolean} repeats whether the step before it shows the whole value
+ * @param {boolean} repeats whether the previous event already shows the whole value, which is then not repeated
  */
 function valuesOf({ kind, sequence, entry, replaced }, repeats) {
   const soft = (/** @type {string} */ text) => html`<p class="soft">${text}</p>`;
@@ -34,8 +35,8 @@ function valuesOf({ kind, sequence, entry, replaced }, repeats) {
 }
 
 /**
- * A write that sets an expiry removes the record later, even if it changes no field.
- *
+ * Renders the expiry time that a write sets or removes. This matters even if no field changes, because expiry removes
+ * the record later.
  * @param {import("./change-list.js").Step} step
  */
 function expiryOf({ kind, entry, replaced }) {

@@ -1,4 +1,4 @@
-// The top of the pages about one table.
+// The heading shared by a table's Records and Changes pages.
 
 import { evidenceButton } from "./evidence.js";
 import { html, nothing } from "./lit/lit-html.js";
@@ -10,13 +10,14 @@ const WITHOUT_VALUES =
   "Your role shows who wrote which key. To see the values too, ask the administrator for the reader role.";
 
 /**
+ * Renders a table's name, settings and tabs, and the button that saves an evidence file.
  * @param {import("./page.js").Page} page
  * @param {import("./revisions.js").Table} table
  * @param {import("./revisions.js").Hold[]} holds
  * @param {"Records" | "Changes"} current
  * @param {string} [prefix]
- * @param {import("./evidence.js").Selection | null} [question] of the list, for its evidence; null if the list has failed.
- *   Default: evidence of the histories of all these keys
+ * @param {import("./evidence.js").Selection | null} [question] the list's query, which the evidence file then covers;
+ *     null if the list failed to load. Default: the file covers the histories of all keys with the prefix
  */
 export function tableHeading(page, table, holds, current, prefix, question) {
   const { name } = table;

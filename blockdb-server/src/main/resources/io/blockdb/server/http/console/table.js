@@ -1,4 +1,4 @@
-// The records of one table as a grid, with their totals.
+// The Records page, which shows one table's records as a grid, with their totals.
 
 import { ChangeList } from "./change-list.js";
 import { parseAt } from "./client/moment.js";
@@ -49,7 +49,7 @@ import { unlessPresent } from "./zone.js";
 const COLUMNS_SHOWN = 200;
 const COLUMNS_EXPORTED = 1000;
 
-/** So many columns fit side by side on paper. With more, a record takes several lines. */
+/** The number of columns that fit side by side in print. With more columns, each record wraps onto several lines. */
 const COLUMNS_PRINTED = 10;
 
 /** @type {(all: Column[], query: Query) => Column[]} */
@@ -149,7 +149,8 @@ function recordsGrid(page, query, listing, columns, go) {
       ${sortable ? html`<button type="button" class="sort" @click=${sorted}>${label}${arrow}</button>` : label}
     </th>`;
   };
-  // The server finds records in an order of its own, unless a field is named.
+  // A filtered search on the server returns records in its own order unless it sorts by a field, so it cannot be sorted
+  // by key.
   const byKey = page.user.reads(listing.rows[0].revision.table) && (query.prefix !== "" || !searchOf(query).where);
   const head = [
     PROOF_COLUMN,
@@ -193,8 +194,8 @@ function rowView({ revision: record, check, revised }, columns, dated) {
 const printClass = (columns) => (columns.length > COLUMNS_PRINTED ? "wrapped" : "");
 
 /**
- * The records that the query would list, had nobody deleted them. A filter may also match an earlier value.
- *
+ * Loads the deleted records that the query would otherwise list. A filter may also match an earlier value of such a
+ * record.
  * @type {(page: Page, table: string, query: Query) => Promise<ChangeList>}
  */
 function deletedOf(page, table, query) {
@@ -203,8 +204,7 @@ function deletedOf(page, table, query) {
 }
 
 /**
- * A deleted record as a row: its last value, with the time and the author of its deletion.
- *
+ * Converts a deleted record to a row with its last value, and the time and author of its deletion.
  * @type {(table: string, row: import("./change-list.js").ChangeRow, readable: boolean) => import("./listing.js").Row}
  */
 function deletedRow(table, { change: { key, previous }, steps, check }, readable) {
@@ -230,8 +230,8 @@ function deletedCard(page, list, rows, columns) {
 }
 
 /**
- * For an auditor who may not read a table, where no proof of state lists its keys.
- *
+ * Renders a form for looking up a single key. It replaces the list for an auditor who may not read the table, if no
+ * state proof is available to list the keys.
  * @param {string} table
  */
 function lookUp(table) {
@@ -249,6 +249,7 @@ function lookUp(table) {
 }
 
 /**
+ * Renders a notice if the list shows the table at a past time or block height.
  * @param {string} table
  * @param {Query} query
  */
@@ -265,8 +266,8 @@ function pastNotice(table, query) {
 }
 
 /**
- * The breaks up to a past time. A failure becomes a warning, and does not cost the list.
- *
+ * Returns warnings about the table's recording gaps up to the query's time, or none unless the query names a time. A
+ * failure becomes a warning too, so that the list is still shown.
  * @type {(page: Page, table: string, query: Query) => Promise<string[]>}
  */
 async function pastBreaks(page, table, query) {
@@ -280,9 +281,9 @@ async function pastBreaks(page, table, query) {
 }
 
 /**
- * The question for the evidence of a search. Without a filter or a date there is none, because whole histories prove more. An
- * order is no part of it: the server would leave out what it cannot sort.
- *
+ * Returns the query that an evidence file for this search should cover. Returns undefined if there is neither a filter
+ * nor a date, because evidence of whole histories proves more. The sort order is omitted, because the server would drop
+ * the records that it cannot sort.
  * @type {(table: string, query: Query) => import("./evidence.js").Selection | undefined}
  */
 function questionOf(table, query) {
@@ -306,7 +307,10 @@ export async function open(page) {
   }
   const go = (/** @type {Partial<Query>} */ changes) =>
     page.go(address("table", paramsOf(name, { ...query, ...typedIn(), ...changes })));
-  /** A search that fails leaves its controls on the page, so that the user can correct it. */
+  /**
+   * The error message of a failed search, or empty. The search controls stay on the page, so that the user can correct
+   * the query.
+   */
   let failure = "";
   const [listing, sample] = await Promise.all([
     Listing.open(page, table, query).catch((error) => {

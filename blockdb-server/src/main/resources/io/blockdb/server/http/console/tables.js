@@ -1,4 +1,4 @@
-// The list of the tables.
+// The Tables page, which lists the tables that the user may see.
 
 import { html, nothing } from "./lit/lit-html.js";
 import { address } from "./page.js";

@@ -1,4 +1,4 @@
-// Turns bytes, times and numbers into text for people.
+// Formats bytes, times, numbers and errors for display.
 
 import { RefusedError, UnreachableError } from "./client/index.js";
 import { hex } from "./client/verifier/bytes.js";
@@ -10,8 +10,7 @@ const MONTHS = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "
 const HIDDEN = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u200b\u202a-\u202e\u2060\u2066-\u2069\ufeff]/g;
 
 /**
- * Text in which nothing is hidden.
- *
+ * Replaces invisible and bidirectional control characters with visible Unicode escapes.
  * @param {string} text
  */
 export function visible(text) {
@@ -19,8 +18,7 @@ export function visible(text) {
 }
 
 /**
- * Bytes as text; undefined if they are binary data.
- *
+ * Decodes bytes as UTF-8. Returns undefined for binary data, that is, for invalid UTF-8 or a NUL character.
  * @param {Uint8Array} bytes
  */
 export function textOf(bytes) {
@@ -44,12 +42,14 @@ export const shortened = (text, length) => (text.length > length ? text.slice(0,
 /** @param {number} number */
 export const digits = (number) => number.toLocaleString("en");
 
-/** @param {string} decimal a number with all its digits, which gets commas between its thousands */
+/**
+ * Inserts thousands separators into a decimal string, without losing precision.
+ * @param {string} decimal
+ */
 export const grouped = (decimal) => decimal.replace(/(?<=^-?\d+)(?=(\d{3})+(\.|$))/g, ",");
 
 /**
- * Such as "1 record" or "1,200 records".
- *
+ * Formats a count with its singular or plural noun, such as "1 record" or "1,200 records".
  * @param {number} number
  * @param {string} one
  * @param {string} [many]
@@ -57,11 +57,10 @@ export const grouped = (decimal) => decimal.replace(/(?<=^-?\d+)(?=(\d{3})+(\.|$
 export const counted = (number, one, many = one + "s") => `${digits(number)} ${number === 1 ? one : many}`;
 
 /**
- * Such as "25 of 171 records".
- *
+ * Describes the length of a partly loaded list, such as "25 of 171 records".
  * @param {{rows: unknown[], more: boolean}} list
  * @param {string} noun
- * @param {number} [total]
+ * @param {number} [total] the number of all rows; 0 if unknown
  * @param {boolean} [atLeast] whether the total may be higher
  */
 export const lengthOf = ({ rows, more }, noun, total = 0, atLeast = false) =>
@@ -69,22 +68,34 @@ export const lengthOf = ({ rows, more }, noun, total = 0, atLeast = false) =>
     ? `${digits(rows.length)} of ${atLeast ? "at least " : ""}${counted(total, noun)}`
     : (more ? "The first " : "") + counted(rows.length, noun);
 
-/** @param {number} micros since the Unix epoch */
+/**
+ * Formats a timestamp as ISO 8601 in UTC, with millisecond precision.
+ * @param {number} micros microseconds since the Unix epoch
+ */
 export const isoOf = (micros) => new Date(Math.floor(micros / 1000)).toISOString();
 
-/** @param {number} micros */
+/**
+ * Formats a timestamp's date in the user's chosen time zone, such as "31 Mar 2026".
+ * @param {number} micros microseconds since the Unix epoch
+ */
 export function dayOf(micros) {
   const [year, month, day] = localTime(micros).day.split("-").map(Number);
   return `${day} ${MONTHS[month - 1]} ${year}`;
 }
 
-/** @param {number} micros */
+/**
+ * Formats a timestamp's date and time in the user's chosen time zone, with the offset from UTC.
+ * @param {number} micros microseconds since the Unix epoch
+ */
 export function timeOf(micros) {
   const { clock, offset } = localTime(micros);
   return `${dayOf(micros)}, ${clock} UTC${offset}`;
 }
 
-/** @param {string} moment of an address */
+/**
+ * Describes a point in time for display.
+ * @param {string} moment a date, time or block height from a URL
+ */
 export function momentInWords(moment) {
   const { day, clock } = inputOf(moment);
   return !day ? `block ${moment}` : clock ? timeOf(microsOf(moment)) : `the end of ${dayOf(microsOf(moment))}`;
@@ -97,8 +108,7 @@ export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 export const sentence = (text) => capital(text) + (/[.?]$/.test(text) ? "" : ".");
 
 /**
- * What went wrong, without the names that are meant for programs.
- *
+ * Returns an error's message as a sentence for the user, without the error code and HTTP status.
  * @param {unknown} error
  */
 export function explained(error) {

@@ -1,4 +1,4 @@
-// All writes of the transaction or batch that an entry belongs to.
+// The page that shows all writes of the transaction or batch to which an entry belongs.
 
 import { UnprovedError } from "./client/index.js";
 import { html, nothing } from "./lit/lit-html.js";
@@ -30,11 +30,11 @@ function batchAt({ db, signal }, place, skip) {
 }
 
 /**
- * The proved writes of a transaction. Undefined if the user may not see all of them, or nothing can be proved at present.
- *
+ * Fetches and verifies a transaction's bundle of receipts. Returns undefined if the user may not see all its writes, or
+ * if no proof is currently available. Throws if the proof is invalid, or does not include the given entry.
  * @param {Page} page
  * @param {string} id
- * @param {Required<Place>} place of the entry that the address names
+ * @param {Required<Place>} place the ledger and sequence number of the entry that the URL names
  */
 async function bundleOf({ trust, signal }, id, { ledger, sequence }) {
   const bundle = await trust()

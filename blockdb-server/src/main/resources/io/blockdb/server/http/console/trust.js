@@ -1,5 +1,6 @@
-// Whose signatures this browser accepts. Pinned keys and checkpoints are in its storage. Without them it takes the server's keys,
-// and remembers checkpoints only until the page is closed.
+// Manages the public keys and checkpoints that this browser trusts. Pinned keys and their checkpoints are kept in
+// localStorage. If no key is pinned, the console uses the server's keys, and remembers checkpoints only until the page
+// is closed.
 
 import { UnprovedError } from "./client/index.js";
 import { checkSignatures, keyText, ledgerOf, parseCheckpoint, parseSigners } from "./client/verifier/checkpoint.js";
@@ -11,9 +12,9 @@ import { storedLogin } from "./session.js";
 /**
  * @typedef {import("./client/index.js").BlockDb} BlockDb
  * @typedef {object} Trust
- * @property {BlockDb} receipts a client that proves entries
- * @property {BlockDb} states a client that proves that nothing is missing
- * @property {string} keys the verifier keys
+ * @property {BlockDb} receipts a client that verifies entries by their receipts
+ * @property {BlockDb} states a client that reads with state proofs, which also show completeness
+ * @property {string} keys the public keys, as text
  * @property {string[]} fingerprints
  * @property {boolean} pinned
  */
@@ -24,7 +25,10 @@ export const PLAIN_HTTP =
 const ITEMS = `blockdb trust ${new URL(".", document.baseURI).pathname} `;
 const KEYS_ITEM = ITEMS + "keys";
 
-/** @type {Map<string, string>} */
+/**
+ * The latest accepted checkpoint of each ledger, used while no key is pinned.
+ * @type {Map<string, string>}
+ */
 const seen = new Map();
 
 /** @type {import("./client/index.js").CheckpointStore} */
@@ -52,14 +56,14 @@ export function pinnedKeys() {
   try {
     return localStorage.getItem(KEYS_ITEM) ?? undefined;
   } catch {
-    // A browser that stores nothing has no pin.
+    // If the browser denies access to localStorage, no key can be pinned.
     return undefined;
   }
 }
 
 export const isPinned = () => pinnedKeys() !== undefined;
 
-/** The newest checkpoint of each ledger that this browser has accepted since the pin. */
+/** Returns the latest checkpoint of each ledger that this browser has accepted since the key was pinned. */
 export function pinnedCheckpoints() {
   return Object.keys(localStorage)
     .filter((item) => item.startsWith(ITEMS) && item !== KEYS_ITEM)
@@ -68,8 +72,8 @@ export function pinnedCheckpoints() {
 }
 
 /**
- * Pins keys, and checkpoints that they have signed. Wrong input changes nothing.
- *
+ * Pins public keys, and optionally checkpoints signed by those keys. Throws without storing anything if the input is
+ * invalid.
  * @param {string} keys
  * @param {string} notes any number of checkpoints, at most one for each ledger
  */
@@ -80,7 +84,8 @@ export async function pin(keys, notes) {
     .split(/(?<=^— .*\n)\n*(?=[^—\n])/m)
     .filter((note) => note.trim() !== "")
     .map(parseCheckpoint);
-  // The server must continue them under a current key. So it does not matter whether their own key has ended.
+  // Accept checkpoints signed by retired keys too. This is safe, because the server must prove that a checkpoint signed
+  // by a current key extends them.
   const withoutEnds = signers.map((keys) => keys.map((key) => ({ ...key, end: undefined })));
   await Promise.all(given.map((checkpoint) => checkSignatures(checkpoint, withoutEnds, 1)));
   if (new Set(given.map(({ origin }) => origin)).size < given.length) {
@@ -99,12 +104,15 @@ export function unpin() {
   seen.clear();
 }
 
-/** @type {{listed: string, keys: string} | undefined} The members are asked to cosign only when their keys change. */
+/**
+ * Caches the result of `servedKeys`, so that members are asked to cosign only when the server's list of keys changes.
+ * @type {{listed: string, keys: string} | undefined}
+ */
 let served;
 
 /**
- * The keys that have signed a cosigned checkpoint of each ledger. The server's list alone adds no key.
- *
+ * Fetches the server's public keys, one per line. Only keys with a signature on a ledger's cosigned checkpoint are
+ * returned; being listed by the server is not enough.
  * @param {BlockDb} db
  * @param {AbortSignal} signal
  */
@@ -132,10 +140,16 @@ export async function servedKeys(db, signal) {
   return served.keys;
 }
 
-/** @type {{made: string, trust: Trust} | undefined} The clients have learned the layout of the shards, so pages share them. */
+/**
+ * Caches the verifying clients until the keys or the login change. Pages share them, because the clients cache the
+ * shard layout.
+ * @type {{made: string, trust: Trust} | undefined}
+ */
 let last;
 
 /**
+ * Returns the clients that check proofs with the pinned public keys, or with the server's if none is pinned. Throws on
+ * a page loaded over plain HTTP.
  * @param {BlockDb} db
  * @param {AbortSignal} signal
  * @returns {Promise<Trust>}
@@ -157,9 +171,9 @@ export async function openTrust(db, signal) {
 }
 
 /**
- * How the server contradicts the keys or the remembered checkpoints. Undefined if it does not, or cannot answer now. In that
- * case no mark turns green either.
- *
+ * Checks the server's checkpoints against the trusted keys and remembered checkpoints, and returns the error if they
+ * conflict. Returns undefined if they agree, or if the server cannot respond now. In the latter case, no proof is shown
+ * as verified either.
  * @param {Promise<Trust>} trust
  * @param {AbortSignal} signal
  */
@@ -173,8 +187,7 @@ export async function contradiction(trust, signal) {
 }
 
 /**
- * The fingerprint of each key, as evidence files and `blockdb-cli` show it.
- *
+ * Returns the fingerprint of each public key, in the form that evidence files and `blockdb-cli` show.
  * @param {string} keys
  */
 export const fingerprintsOf = (keys) =>

@@ -1,4 +1,4 @@
-// Shows a value field by field, and the differences between two values.
+// Renders a value field by field, and the differences between two values.
 
 import { differences } from "./client/differences.js";
 import { labelOf, leavesOf } from "./fields.js";
@@ -9,7 +9,10 @@ import { counted, textOrHex } from "./text.js";
 const FIELDS_SHOWN = 200;
 const CHARACTERS_SHOWN = 5000;
 
-/** @param {number} count of all fields */
+/**
+ * Renders a note on how many fields are not shown, if any.
+ * @param {number} count the total number of fields
+ */
 const rest = (count) =>
   count > FIELDS_SHOWN
     ? html`<p class="soft">And ${counted(count - FIELDS_SHOWN, "more field")}. Save the value to see all.</p>`
@@ -28,8 +31,8 @@ export function fieldsView(value) {
 const textIn = (json) => (json.startsWith('"') ? String(JSON.parse(json)) : json);
 
 /**
- * The text of a field from a little before the place where it differs from another.
- *
+ * Renders a field's text for a diff. A long prefix shared with the other version is cut off shortly before the first
+ * difference. A string is quoted if the difference would otherwise be invisible.
  * @param {string} json
  * @param {string} [otherJson]
  */

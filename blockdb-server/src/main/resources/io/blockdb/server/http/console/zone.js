@@ -1,34 +1,38 @@
-// The zone in which the reader sees and enters times. An address names exact moments, so it means the same for everybody.
+// The time zone in which the user sees and enters times. URLs contain absolute times, so that a link means the same to
+// everybody.
 
 import { isDate, parseTime } from "./client/find/times.js";
 
 const ITEM = "blockdb zone";
 const END_OF_DAY = "23:59:59.999999";
 
-/** UTC, and the zone of this browser. */
+/** The time zones that the user can choose: UTC, and the browser's own. */
 export const ZONES = [...new Set(["UTC", Intl.DateTimeFormat().resolvedOptions().timeZone])];
 
 export let zone = "UTC";
 try {
   zone = ZONES.find((one) => one === localStorage.getItem(ITEM)) ?? zone;
 } catch {
-  // A browser that stores nothing begins with UTC.
+  // If the browser denies access to localStorage, start with UTC.
 }
 
-/** @param {string} chosen one of ZONES */
+/**
+ * Switches the time zone, and remembers the choice in localStorage.
+ * @param {string} chosen one of ZONES
+ */
 export function chooseZone(chosen) {
   zone = chosen;
   try {
     localStorage.setItem(ITEM, zone);
   } catch {
-    // The choice then lasts until the page is loaded again.
+    // Without localStorage, the choice lasts only until the page is reloaded.
   }
 }
 
 /**
- * What the reader's calendar and clock show at a moment. The offset is such as "+02:00", and empty for UTC.
- *
- * @param {number} [micros] default: now
+ * Returns a timestamp's date and time of day in the chosen time zone, and that zone's offset, such as "+02:00". The
+ * offset is empty for UTC.
+ * @param {number} [micros] microseconds since the Unix epoch. Default: now
  */
 export function localTime(micros = Date.now() * 1000) {
   const millis = Math.floor(micros / 1000);
@@ -39,8 +43,8 @@ export function localTime(micros = Date.now() * 1000) {
 }
 
 /**
- * What the reader has entered, as a moment for an address. Anything but a day stays as it is.
- *
+ * Converts a date and time of day in the chosen time zone to an absolute time for a URL. If `day` is not a date (for
+ * example a block height), it is returned unchanged.
  * @param {string} day
  * @param {string} [clock] default: the end of the day
  */
@@ -51,12 +55,16 @@ export function momentOf(day, clock = END_OF_DAY) {
     : `${day}T${clock}${localTime(millis * 1000).offset || "Z"}`;
 }
 
-/** @param {string} moment of an address, where a date is its end in UTC. A block gives NaN. */
+/**
+ * Converts a time from a URL to microseconds since the Unix epoch. A date means the end of that day in UTC, and a block
+ * height gives NaN.
+ * @param {string} moment
+ */
 export const microsOf = (moment) => Number(parseTime(isDate(moment) ? `${moment}T${END_OF_DAY}Z` : moment));
 
 /**
- * The reverse of `momentOf`. The end of a day has no clock, and a block has no day either.
- *
+ * Converts a time from a URL to a date and time of day in the chosen time zone; the inverse of `momentOf`. `clock` is
+ * empty for the end of a day, and both are empty for a block height.
  * @param {string} moment
  */
 export function inputOf(moment) {
@@ -65,20 +73,27 @@ export function inputOf(moment) {
   return { day, clock: microsOf(momentOf(day)) === micros ? "" : clock };
 }
 
-/** @param {string} moment that a read asks for. The end of today has not come yet, and stands for the present. */
+/**
+ * Returns the point in time for a read, or undefined for the present. An empty string means the present, and so does
+ * the end of a day that is not yet over.
+ * @param {string} moment
+ */
 export const unlessPresent = (moment) =>
   moment === "" || (moment.includes(END_OF_DAY) && microsOf(moment) > Date.now() * 1000) ? undefined : moment;
 
 /**
- * Common periods by the reader's calendar, in which a week begins on Monday. Each has the day before it, and its last day. That
- * is empty if the period has not ended.
- *
+ * Returns the preset periods, such as "last week", in the chosen time zone. Weeks begin on Monday. Each period is a
+ * pair of dates: the day before it starts, and its last day, which is empty if the period has not ended.
  * @returns {Map<string, string[]>}
  */
 export function presets() {
   const today = localTime().day;
   const [year, month, day] = today.split("-").map(Number);
-  /** @type {(inMonth: number, onDay?: number) => string} Day 0 is the last one of the month before. */
+  /**
+   * Formats a date given by month and day of the current year, either of which may be out of range. Day 0 is the last
+   * day of the previous month.
+   * @type {(inMonth: number, onDay?: number) => string}
+   */
   const date = (inMonth, onDay = 0) => new Date(Date.UTC(year, inMonth - 1, onDay)).toISOString().slice(0, 10);
   const sunday = day - (new Date(today).getUTCDay() || 7);
   const quarter = month - ((month - 1) % 3);

@@ -1,8 +1,9 @@
-// Shows responses. Everything from the server is inserted as text, never as markup.
+// Sends the requests of the HTTP API page, and renders their responses. Everything from the server is inserted as text,
+// never as markup.
 
 import { element } from "./element.js";
 
-/** Text with `these` parts as code. */
+/** Splits text into strings and `code` elements, one for each span in backticks. */
 export function prose(text) {
   return text.split("`").map((part, i) => (i % 2 === 1 ? element("code", { textContent: part }) : part));
 }
@@ -65,7 +66,7 @@ function line(response, took) {
   );
 }
 
-/** The bytes of a body as text, or in hex if they are not text. */
+/** Decodes a response body as UTF-8. For binary data, returns a hex dump of the first 1024 bytes. */
 function textOf(bytes) {
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
@@ -77,9 +78,8 @@ function textOf(bytes) {
 
 /**
  * Sends a request and shows the response. A stream is shown as it arrives.
- *
  * @param request the result of {@link requestOf}
- * @param place element for the response
+ * @param place the element in which the response is shown
  * @param signal aborts the request
  * @returns the parsed response if it is JSON; else null
  */

@@ -1,11 +1,12 @@
-// Builds the page from the server's OpenAPI description: operations by group, each with a form to send a request.
+// Builds the HTTP API page (/docs) from the server's OpenAPI description. It lists the operations by group, each with a
+// form that sends a request.
 
 import { showLogin, storedLogin } from "../console/session.js";
 import { coloured, prose, send } from "./answer.js";
 import { element } from "./element.js";
 import { curlOf, isResolvedAway, requestOf } from "./request.js";
 
-/** If a form has more optional fields than this, they are collapsed. */
+/** The number of optional fields above which a form collapses them. */
 const FOLDED_FROM = 2;
 
 const METHODS = ["get", "post", "put", "patch", "delete"];
@@ -13,7 +14,7 @@ const base = new URL(".", document.baseURI).href;
 const token = document.getElementById("token");
 showLogin(document.getElementById("login"), "docs");
 
-/** The target of a reference. Anything else is returned unchanged. */
+/** Resolves an OpenAPI `$ref` object. Anything else is returned unchanged. */
 function resolved(api, part) {
   return part?.$ref ? part.$ref.slice(2).split("/").reduce((at, name) => at[name], api) : part;
 }
@@ -34,7 +35,7 @@ function operationsOf(api) {
   return all;
 }
 
-/** The control for a parameter. Parameters with an empty value are not sent. */
+/** Creates the input or drop-down list for an operation's parameter. Parameters with an empty value are not sent. */
 function control(api, parameter, id) {
   const schema = { ...resolved(api, parameter.schema), ...parameter.schema };
   const choices = schema.type === "boolean" ? ["true", "false"] : schema.enum;
@@ -66,7 +67,7 @@ function field(label, place, needed, input, about) {
   return element("div", { className: "field" }, named, input, described);
 }
 
-/** The media types of the successful responses. */
+/** Returns the media types of an operation's successful responses. */
 function forms(operation) {
   const found = new Set();
   for (const [status, answer] of Object.entries(operation.responses)) {
@@ -91,7 +92,7 @@ function answersTable(api, operation) {
   return element("table", { className: "answers" }, element("tbody", {}, ...rows));
 }
 
-/** An example of a successful response. */
+/** Returns the first example among an operation's responses, or undefined if there is none. */
 function exampleOf(operation) {
   for (const answer of Object.values(operation.responses)) {
     for (const media of Object.values({ ...answer.content, ...answer["x-other-content"] })) {
@@ -113,7 +114,7 @@ function reference(api, operation) {
   return inside;
 }
 
-/** The form for an operation. */
+/** The input fields for one API operation's parameters and body. */
 class Form {
   constructor(api, operation) {
     this.operation = operation;
@@ -131,7 +132,9 @@ class Form {
     }
   }
 
-  /** The required fields, then the optional ones, collapsed if there are many. */
+  /**
+   * Returns the form's elements: the required fields, then the optional ones, which are collapsed if there are many.
+   */
   elements() {
     const needed = [];
     const optional = [];
@@ -154,7 +157,10 @@ class Form {
     return [...needed.map(({ made }) => made), ...rest];
   }
 
-  /** The request. Throws a TypeError with a message for the user if it cannot be sent. */
+  /**
+   * Builds the request from the form's input. Throws a TypeError with a message for the user if the request cannot be
+   * sent.
+   */
   request() {
     const filled = [];
     for (const { parameter, input } of this.fields) {
@@ -232,7 +238,7 @@ function inside(api, operation) {
   );
 }
 
-/** After a login, offers to use its token. */
+/** If a response contains a token, as that of a login does, adds a button that uses the token for later requests. */
 function offerToken(answered, place) {
   if (answered && typeof answered.token === "string") {
     const taking = element("button", { type: "button", textContent: "Use this token from now on" });
@@ -258,7 +264,7 @@ function shown(api, operation) {
       element("span", { className: "what", textContent: operation.summary }),
     ),
   );
-  // The contents are built when the element is first opened.
+  // Build the operation's form lazily, when the user first expands the operation.
   made.addEventListener("toggle", () => made.open && made.childElementCount === 1 && made.append(inside(api, operation)));
   return made;
 }

@@ -1,4 +1,4 @@
-// Creates elements of a page. Text is inserted as text, never as markup.
+// A helper that creates DOM elements. Strings are inserted as text, never as markup.
 
 /** Creates an element with properties and children. Null children are left out. */
 export function element(name, properties = {}, ...children) {

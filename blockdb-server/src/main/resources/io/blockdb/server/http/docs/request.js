@@ -1,4 +1,5 @@
-// Converts a filled-in form to a request and to an equivalent curl command. Does not depend on the page.
+// Converts a filled-in form of the HTTP API page to a request, and to an equivalent curl command. Does not access the
+// DOM.
 
 /** Escapes text for use as one segment of a path. Slashes are escaped too, so that a key stays in one segment. */
 export function segment(text) {
@@ -55,7 +56,10 @@ export function quoted(text) {
   return /^[A-Za-z0-9_/:=.,@%+-]+$/.test(text) ? text : "'" + text.replaceAll("'", "'\\''") + "'";
 }
 
-/** The curl command for a request. It refers to the token as $BLOCKDB_TOKEN, so that the command can be shared. */
+/**
+ * Returns the curl command for a request. The command refers to the token as $BLOCKDB_TOKEN, so that it can be shared
+ * safely.
+ */
 export function curlOf(request) {
   const sends = request.body !== null;
   const method = request.method === "GET" || (request.method === "POST" && sends) ? "" : "-X " + request.method + " ";

@@ -5,19 +5,24 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Runs the short tasks of some connections, one at a time and in order. A thread that has run them all goes on as the
- * {@link #writer}, and an idle writer goes on to commit. So a single write needs one thread from its request to its
- * commit.
+ * The event loop of a group of gRPC connections, which this package also calls a <i>lane</i>. It runs their short,
+ * non-blocking tasks one at a time and in order, on a borrowed thread. Once the queue is empty, that thread goes on to
+ * run the {@link #writer}'s tasks, and then the group commit. An uncontended write therefore stays on one thread from
+ * its request to its commit.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class CallLoop implements FollowUpExecutor {
-    /** After so many tasks, the writer gets a thread of its own instead of waiting for that of the lane. */
+    /**
+     * The number of loop tasks after which a pending {@link #writer} gets its own thread, instead of waiting for the
+     * loop to become idle.
+     */
     private static final int TASKS_BEFORE_WRITER = 256;
 
     /**
-     * As the lane, for handing writes to the engine. That waits while the disk is behind, and the lane goes on. A
-     * commit waits for no further write, because that write may be waiting for the commit.
+     * A second serial executor, which submits writes to the engine. Submitting blocks under backpressure, and must not
+     * stall the loop. Its thread runs the group commit only if no further write is queued, because that write could
+     * block until the commit has happened.
      */
     final SerialExecutor writer = new SerialExecutor(this::startWriter, 0);
 
@@ -33,17 +38,17 @@ final class CallLoop implements FollowUpExecutor {
         lane.execute(task);
     }
 
-    /** Adds a task. The caller sees to it that {@link #wake} follows. */
+    /** Queues a task without starting a thread. The caller must ensure that {@link #wake} is called afterwards. */
     void add(Runnable task) {
         lane.add(task);
     }
 
-    /** Has the waiting tasks run. */
+    /** Starts running the queued tasks, unless the loop is running already. */
     void wake() {
         lane.wake();
     }
 
-    /** Only the writer's thread takes a follow-up. */
+    /** Offers the follow-up to the {@link #writer}. It may block, so it never runs as part of the loop. */
     @Override
     public void followUp(Runnable followUp, Runnable otherwise) {
         writer.followUp(followUp, otherwise);
@@ -53,7 +58,7 @@ final class CallLoop implements FollowUpExecutor {
         try {
             threads.execute(work);
         } catch (RejectedExecutionException e) {
-            work.run(); // The server has stopped.
+            work.run(); // The server has stopped, so run in the calling thread.
         }
     }
 

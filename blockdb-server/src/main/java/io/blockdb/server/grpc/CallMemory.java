@@ -6,13 +6,14 @@ import io.blockdb.service.StoreException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the memory of one call against the server's budget. A small amount is free, because the number of calls limits
- * that. So small calls get through while large ones use up the budget.
+ * Charges the memory of one gRPC call to the server's {@link MemoryBudget}. The first 16 KiB are not charged, because
+ * the limit on concurrent calls already bounds them. Small calls therefore succeed even while large ones exhaust the
+ * budget.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class CallMemory {
-    private static final int FREE = 16 << 10;
+    private static final int FREE_BYTES = 16 << 10;
 
     private final MemoryBudget budget;
 
@@ -20,30 +21,37 @@ final class CallMemory {
     private MemoryBudget.@Nullable Account account;
 
     @GuardedBy("this")
-    private long used;
+    private long usedBytes;
 
     CallMemory(MemoryBudget budget) {
         this.budget = budget;
     }
 
-    /** @throws StoreException if the bytes are not available */
+    /**
+     * Reserves {@code bytes} more bytes for the call.
+     *
+     * @throws StoreException if the memory budget cannot provide them
+     */
     synchronized void acquire(long bytes) {
-        long missing = counted(used + bytes) - counted(used);
-        if (missing > 0) {
+        long additionalBytes = chargedBytes(usedBytes + bytes) - chargedBytes(usedBytes);
+        if (additionalBytes > 0) {
             account = account == null ? budget.forRequest() : account;
-            account.take(missing, "this call");
+            account.take(additionalBytes, "this call");
         }
-        used += bytes;
+        usedBytes += bytes;
     }
 
     synchronized void release(long bytes) {
         if (account != null) {
-            account.give(counted(used) - counted(used - bytes));
+            account.give(chargedBytes(usedBytes) - chargedBytes(usedBytes - bytes));
         }
-        used -= bytes;
+        usedBytes -= bytes;
     }
 
-    /** Counts the bytes from now on as those that a client keeps, because the call may last for ever. */
+    /**
+     * Moves the call's reservation to the budget's share for long-lived client state, because the call may last
+     * indefinitely.
+     */
     synchronized void keep() {
         if (account != null) {
             MemoryBudget.Account kept = budget.forState();
@@ -53,17 +61,20 @@ final class CallMemory {
         }
     }
 
-    /** One call of the largest size always fits if no other one takes memory. */
-    private long counted(long bytes) {
-        return Math.min(Math.max(0, bytes - FREE), budget.largest());
+    /**
+     * Returns how many of a call's {@code bytes} are charged to the budget. The result is capped, so that a call of the
+     * maximum size always fits if no other call holds memory.
+     */
+    private long chargedBytes(long bytes) {
+        return Math.min(Math.max(0, bytes - FREE_BYTES), budget.largest());
     }
 
-    /** Whether the call takes any of the budget. */
+    /** Returns whether the call exceeds its free allowance, and so holds part of the memory budget. */
     synchronized boolean isCounted() {
-        return used > FREE;
+        return usedBytes > FREE_BYTES;
     }
 
     synchronized long used() {
-        return used;
+        return usedBytes;
     }
 }

@@ -28,11 +28,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Lists what has changed between two moments. Each message is one page, which is read with the rights of that time. */
+/**
+ * The gRPC method {@code Diff}, which streams the records that changed between two points in time. Each response
+ * message is one page, and the caller's permissions are checked again for each page.
+ */
 record DiffMethod(RequestLimits requests) {
     private static final String KIND_PREFIX = "CHANGE_KIND_";
 
-    /** A message ends before it gets longer, unless one record is. */
+    /** The maximum size of the records in one response message, in bytes. A single larger record is still sent. */
     private static final int MESSAGE_BYTES = 1 << 20;
 
     List<GrpcMethod> methods() {
@@ -59,7 +62,7 @@ record DiffMethod(RequestLimits requests) {
                 : query;
     }
 
-    /** A call in progress. One thread at a time uses it. */
+    /** The paging state of one {@code Diff} call. Used by one thread at a time. */
     private static final class Listing {
         private final GrpcCall call;
         private final RequestLimits requests;
@@ -68,7 +71,7 @@ record DiffMethod(RequestLimits requests) {
         private @Nullable ReadPoint from;
         private ReadPoint to;
         private DiffTotals totals = DiffTotals.NONE;
-        private long left;
+        private long remaining;
 
         Listing(GrpcCall call, DiffRequest request, RequestLimits requests) throws IOException {
             this.call = call;
@@ -79,31 +82,32 @@ record DiffMethod(RequestLimits requests) {
                     ? null
                     : GrpcArguments.point(ReadPoint.NOW, "since", request.getSince(), store, false);
             this.to = GrpcArguments.at(call, store, request.getOptions(), false);
-            this.left = GrpcArguments.limit(request.getLimit());
+            this.remaining = GrpcArguments.limit(request.getLimit());
         }
 
-        /** Sends the next message, and completes with whether another one follows. */
+        /** Reads and sends the next page. The future completes with true if another page follows. */
         CompletableFuture<Boolean> next() {
-            CompletableFuture<StoreSnapshot> moment = store.read(to);
-            return Task.after(moment, call.workers(), () -> {
-                Runnable endTurn = requests.awaitTurn();
+            CompletableFuture<StoreSnapshot> snapshot = store.read(to);
+            return Task.after(snapshot, call.workers(), () -> {
+                Runnable releasePermit = requests.awaitTurn();
                 try {
-                    return call.send(page(moment.join())).thenApply(sent -> query.position() != null && left > 0);
+                    return call.send(page(snapshot.join()))
+                            .thenApply(sent -> query.position() != null && remaining > 0);
                 } finally {
-                    endTurn.run();
+                    releasePermit.run();
                 }
             });
         }
 
-        private DiffResponse page(StoreSnapshot moment) throws IOException {
-            DiffResult result = moment.diff(from, query.limit((int) Math.min(left, query.limit())));
+        private DiffResponse page(StoreSnapshot snapshot) throws IOException {
+            DiffResult result = snapshot.diff(from, query.limit((int) Math.min(remaining, query.limit())));
             ReadNotes readNotes =
                     query.position() == null ? store.notes().ofChanges(query.table(), from, to) : ReadNotes.NONE;
             from = result.start();
             to = result.to().in(to);
             query = query.after(result.page().next());
             totals = totals.plus(result.page().totals());
-            DiffResponse.Builder answer = DiffResponse.newBuilder()
+            DiffResponse.Builder response = DiffResponse.newBuilder()
                     .setSince(Objects.toString(result.from(), ""))
                     .setAt(result.to().toString())
                     .setSearched(result.notes().searched())
@@ -112,36 +116,36 @@ record DiffMethod(RequestLimits requests) {
                     ? totals
                     : result.page().totals();
             if (!query.where().isBlank() && filtered.compared() >= 0) {
-                answer.setCompared(filtered.compared());
-                filtered.gaps().forEach(gap -> answer.addGaps(FindMethod.gap(gap)));
+                response.setCompared(filtered.compared());
+                filtered.gaps().forEach(gap -> response.addGaps(FindMethod.gap(gap)));
             }
             long bytes = 0;
             for (RecordChange change : result.page().changes()) {
-                ChangedRecord shown = record(change, result.names());
-                bytes += shown.getSerializedSize();
-                if (bytes > MESSAGE_BYTES && answer.getChangesCount() > 0) {
+                ChangedRecord builder = record(change, result.names());
+                bytes += builder.getSerializedSize();
+                if (bytes > MESSAGE_BYTES && response.getChangesCount() > 0) {
                     query = query.after(change.key());
                     break;
                 }
-                answer.addChanges(shown);
-                left--;
+                response.addChanges(builder);
+                remaining--;
             }
             if (query.output() == DiffQuery.Content.TOTALS && query.position() == null) {
-                answer.addAllCurrencies(totals.currencies());
+                response.addAllCurrencies(totals.currencies());
                 List.of(RecordChange.Kind.values())
-                        .forEach(kind -> answer.putCounts(kind.toString(), totals.count(kind)));
+                        .forEach(kind -> response.putCounts(kind.toString(), totals.count(kind)));
                 totals.sums()
-                        .forEach(sum -> answer.addSums(ChangedSum.newBuilder()
+                        .forEach(sum -> response.addSums(ChangedSum.newBuilder()
                                 .setField(sum.field())
                                 .setBefore(sum.before().toPlainString())
                                 .setAfter(sum.after().toPlainString())
                                 .setUnreadable(sum.unreadable())));
             }
-            return answer.build();
+            return response.build();
         }
 
         private ChangedRecord record(RecordChange change, Map<String, String> names) throws IOException {
-            ChangedRecord.Builder shown = ChangedRecord.newBuilder()
+            ChangedRecord.Builder builder = ChangedRecord.newBuilder()
                     .setKey(GrpcMessages.bytes(change.key()))
                     .setKind(ChangeKind.valueOf(KIND_PREFIX + change.kind().name()))
                     .setEventCount(change.eventCount());
@@ -149,24 +153,24 @@ record DiffMethod(RequestLimits requests) {
             Function<RecordChange.Value, Entry.Builder> entry = value -> entry(change.key(), value)
                     .setLedgerId(ledger)
                     .setAuthorName(names.getOrDefault(value.author(), ""));
-            Optional.ofNullable(change.before()).map(entry).ifPresent(shown::setBefore);
-            Optional.ofNullable(change.after()).map(entry).ifPresent(shown::setAfter);
-            Optional.ofNullable(change.previous()).map(entry).ifPresent(shown::setPrevious);
+            Optional.ofNullable(change.before()).map(entry).ifPresent(builder::setBefore);
+            Optional.ofNullable(change.after()).map(entry).ifPresent(builder::setAfter);
+            Optional.ofNullable(change.previous()).map(entry).ifPresent(builder::setPrevious);
             List<FieldChange> fields = change.fields();
             for (FieldChange field : fields == null ? List.<FieldChange>of() : fields) {
                 ChangedField.Builder whole = field(field);
                 field.elements().forEach(element -> whole.addElements(field(element)));
-                shown.addFields(whole);
+                builder.addFields(whole);
             }
             for (RecordChange.Event event : change.events()) {
-                shown.addEvents(ChangeEvent.newBuilder()
+                builder.addEvents(ChangeEvent.newBuilder()
                         .setKind(ChangeKind.valueOf(KIND_PREFIX + event.kind().name()))
                         .setSequence(event.sequence())
                         .setTimestamp(event.timestamp())
                         .setAuthor(event.author())
                         .setAuthorName(names.getOrDefault(event.author(), "")));
             }
-            return shown.setCompared(fields != null).build();
+            return builder.setCompared(fields != null).build();
         }
 
         private static ChangedField.Builder field(FieldChange field) {
@@ -177,13 +181,13 @@ record DiffMethod(RequestLimits requests) {
         }
 
         private Entry.Builder entry(byte[] key, RecordChange.Value value) {
-            Entry.Builder shown = GrpcMessages.key(query.table(), key, value.sequence())
+            Entry.Builder builder = GrpcMessages.key(query.table(), key, value.sequence())
                     .setHeight(value.height())
                     .setTimestamp(value.timestamp())
                     .setAuthor(value.author())
                     .setExpiresAt(value.expiresAt());
-            Optional.ofNullable(value.bytes()).map(GrpcMessages::bytes).ifPresent(shown::setValue);
-            return value.erasureSequence() < 0 ? shown : shown.setErasureSequence(value.erasureSequence());
+            Optional.ofNullable(value.bytes()).map(GrpcMessages::bytes).ifPresent(builder::setValue);
+            return value.erasureSequence() < 0 ? builder : builder.setErasureSequence(value.erasureSequence());
         }
     }
 }

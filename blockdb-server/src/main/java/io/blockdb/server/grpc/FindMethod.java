@@ -34,12 +34,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Searches a table by the fields of its JSON values.
+ * The gRPC method {@code Find}, which queries a table by the fields of its JSON values and streams the results.
  *
- * @param timeout how long the search of one page may take
+ * @param timeout the time limit for finding one page of results
  */
 record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests) {
-    /** The values that a page of a search may hold. */
+    /** The bytes reserved for the values of a result page, while part of the page is still unsent. */
     private static final int KEPT_BYTES = 1 << 20;
 
     static Gap gap(Hits.Gap gap) {
@@ -62,13 +62,13 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
         GuardedStore store = GrpcArguments.store(call, query.table());
         Search search = new Search(this, call, query, request);
         ReadPoint at = GrpcArguments.at(call, store, request.getOptions(), false);
-        CompletableFuture<StoreSnapshot> moment = store.read(at);
-        return moment.thenCompose(fixed -> ReadMethods.notes(call, store, query.table(), at, KeyRange.all()))
+        CompletableFuture<StoreSnapshot> snapshot = store.read(at);
+        return snapshot.thenCompose(fixed -> ReadMethods.notes(call, store, query.table(), at, KeyRange.all()))
                 .thenCompose(notes -> {
-                    search.unsent = notes;
+                    search.unsentNotes = notes;
                     return call.repeat(() -> {
                         store.check(query.table(), false);
-                        return search.next(moment.join());
+                        return search.next(snapshot.join());
                     });
                 });
     }
@@ -90,7 +90,10 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
         return request.getCount() ? query.counting() : query;
     }
 
-    /** Reads a field, and names it if it is refused. */
+    /**
+     * Applies {@code reader} to the text of the request field {@code name}. If the text is invalid, the exception's
+     * message begins with the field's name.
+     */
     static <T> T read(String name, String text, Function<String, T> reader) {
         try {
             return reader.apply(text);
@@ -99,7 +102,10 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
         }
     }
 
-    /** A search in progress. One page of the store may become several messages. One thread at a time uses it. */
+    /**
+     * The paging state of one {@code Find} call. One result page from the store may be split into several response
+     * messages. Used by one thread at a time.
+     */
     private static final class Search {
         private final FindMethod method;
         private final GrpcCall call;
@@ -108,41 +114,44 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
         private final Queue<SearchResultPage.Hit> hits = new ArrayDeque<>();
         private final Queue<Hits.Group> groups = new ArrayDeque<>();
         private byte @Nullable [] position;
-        private ReadNotes unsent = ReadNotes.NONE;
+        private ReadNotes unsentNotes = ReadNotes.NONE;
         private String index = "";
-        private long left;
+        private long remaining;
 
         Search(FindMethod method, GrpcCall call, Query query, FindRequest request) {
             this.method = method;
             this.call = call;
             this.query = query;
             this.detail = GrpcArguments.detail(request.getDetail());
-            this.left = GrpcArguments.limit(request.getLimit());
+            this.remaining = GrpcArguments.limit(request.getLimit());
         }
 
-        /** Sends the next message, and completes with whether another one follows. */
-        CompletableFuture<Boolean> next(StoreSnapshot moment) throws IOException {
-            FindResponse.Builder answer =
-                    FindResponse.newBuilder().addAllBreaks(unsent.breaks()).addAllWarnings(unsent.expiry());
-            unsent = ReadNotes.NONE;
+        /**
+         * Sends the next response message, after fetching a new page if the last one is used up. The future completes
+         * with true if another message follows.
+         */
+        CompletableFuture<Boolean> next(StoreSnapshot snapshot) throws IOException {
+            FindResponse.Builder response =
+                    FindResponse.newBuilder().addAllBreaks(unsentNotes.breaks()).addAllWarnings(unsentNotes.expiry());
+            unsentNotes = ReadNotes.NONE;
             if (hits.isEmpty() && groups.isEmpty()) {
-                search(moment, answer);
+                search(snapshot, response);
             }
             int bytes = 0;
             while (!hits.isEmpty()) {
                 Hit hit = hit(hits.element());
                 bytes += hit.getSerializedSize();
-                if (bytes > GrpcMessages.PAGE_BYTES && answer.getHitsCount() > 0) {
+                if (bytes > GrpcMessages.PAGE_BYTES && response.getHitsCount() > 0) {
                     break;
                 }
                 hits.remove();
-                answer.addHits(hit);
+                response.addHits(hit);
             }
             while (!groups.isEmpty() && bytes < GrpcMessages.PAGE_BYTES) {
                 Hits.Group next = groups.remove();
                 Group group = Group.newBuilder()
                         .setCount(next.count())
-                        .putAllValues(texts(next.values()))
+                        .putAllValues(toJsonTexts(next.values()))
                         .addAllMixedCurrencies(next.mixedCurrencies().entrySet().stream()
                                 .map(each -> CurrencyField.newBuilder()
                                         .setField(each.getKey())
@@ -151,18 +160,18 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
                                 .toList())
                         .build();
                 bytes += group.getSerializedSize();
-                answer.addGroups(group);
+                response.addGroups(group);
             }
-            boolean waiting = !hits.isEmpty() || !groups.isEmpty();
-            call.memory().acquire(waiting ? kept() : 0);
-            return call.send(answer.setIndex(index)
-                            .setAt(moment.cut().toString())
+            boolean hasUnsent = !hits.isEmpty() || !groups.isEmpty();
+            call.memory().acquire(hasUnsent ? unsentBytes() : 0);
+            return call.send(response.setIndex(index)
+                            .setAt(snapshot.cut().toString())
                             .build())
-                    .thenApply(sent -> waiting || (position != null && left > 0));
+                    .thenApply(sent -> hasUnsent || (position != null && remaining > 0));
         }
 
-        /** The memory of what is not sent yet. */
-        private long kept() {
+        /** Estimates the memory of the hits and groups that are not yet sent, in bytes. */
+        private long unsentBytes() {
             return KEPT_BYTES
                     + hits.stream()
                             .mapToLong(hit -> hit.key().length + hit.position().length)
@@ -172,14 +181,15 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
                             .sum();
         }
 
-        private void search(StoreSnapshot moment, FindResponse.Builder answer) throws IOException {
-            Query page = query.limit((int) Math.min(left, method.asked.config().get(LimitSettings.PAGE_ENTRIES)))
+        private void search(StoreSnapshot snapshot, FindResponse.Builder response) throws IOException {
+            Query page = query.limit(
+                            (int) Math.min(remaining, method.asked.config().get(LimitSettings.PAGE_ENTRIES)))
                     .after(position);
             Deadline deadline = new Deadline(method.timeout);
-            Runnable endTurn = method.requests.awaitTurn();
+            Runnable releasePermit = method.requests.awaitTurn();
             SearchResultPage found;
             try {
-                found = moment.find(
+                found = snapshot.find(
                         page,
                         detail == EntryDetail.KEY && !query.fields().isEmpty() ? EntryDetail.VALUE : detail,
                         () -> {
@@ -187,39 +197,39 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
                             call.check();
                         });
             } finally {
-                endTurn.run();
+                releasePermit.run();
             }
             hits.addAll(found.hits());
             groups.addAll(found.groups());
-            left -= hits.size() + groups.size();
+            remaining -= hits.size() + groups.size();
             position = found.next();
             index = Objects.requireNonNullElse(found.index(), "");
             if (query.isCounting() || query.isGrouped()) {
-                answer.setCount(found.count());
+                response.setCount(found.count());
             }
-            found.gaps().forEach(gap -> answer.addGaps(gap(gap)));
+            found.gaps().forEach(gap -> response.addGaps(gap(gap)));
         }
 
         private Hit hit(SearchResultPage.Hit hit) throws IOException {
-            Hit.Builder shown = Hit.newBuilder().setEntry(GrpcMessages.key(query.table(), hit.key(), hit.sequence()));
+            Hit.Builder builder = Hit.newBuilder().setEntry(GrpcMessages.key(query.table(), hit.key(), hit.sequence()));
             if (detail == EntryDetail.KEY && query.fields().isEmpty()) {
-                return shown.build();
+                return builder.build();
             }
             Entry entry = hit.entry().run();
             if (!query.fields().isEmpty()) {
-                Runnable endTurn = method.requests.awaitTurn();
+                Runnable releasePermit = method.requests.awaitTurn();
                 try {
-                    shown.putAllFields(
-                            texts(query.selectBounded(entry.revision().value())));
+                    builder.putAllFields(
+                            toJsonTexts(query.selectBounded(entry.revision().value())));
                 } finally {
-                    endTurn.run();
+                    releasePermit.run();
                 }
             }
-            return (detail == EntryDetail.KEY ? shown : shown.setEntry(GrpcMessages.entry(entry))).build();
+            return (detail == EntryDetail.KEY ? builder : builder.setEntry(GrpcMessages.entry(entry))).build();
         }
 
-        /** Each value as JSON text. */
-        private static Map<String, String> texts(Map<String, @Nullable Object> values) {
+        /** Converts each value of the map to JSON text. */
+        private static Map<String, String> toJsonTexts(Map<String, @Nullable Object> values) {
             Map<String, String> texts = new LinkedHashMap<>();
             values.forEach((name, value) -> texts.put(
                     name,

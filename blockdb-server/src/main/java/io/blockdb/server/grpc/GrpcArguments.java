@@ -29,21 +29,21 @@ import java.time.ZoneOffset;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Checks what a request says, and converts it to the types of the store. */
+/** Validates the fields of gRPC requests, and converts them to the types of the service layer. */
 record GrpcArguments(ServerConfig config) {
     private static final long TTL_SECONDS_MAX = 100L * 366 * 24 * 3600;
     private static final long LAG_MILLIS_MAX = 86_400_000;
-    private static final long LAG_MILLIS = 1_000;
+    private static final long DEFAULT_LAG_MILLIS = 1_000;
     private static final int REQUEST_ID_BYTES_MAX = 128;
 
-    /** A value is in memory as stored, and in a message. */
+    /** How many copies of a read value are in memory at once: one as read from storage, and one in the response. */
     private static final int VALUE_COPIES = 2;
 
     static TableName table(String name) {
         return name.isEmpty() ? TableName.DEFAULT : TableName.of(name);
     }
 
-    /** A table that is not one of BlockDB's own. */
+    /** Parses a table name, and rejects system tables. An empty name means the default table. */
     static TableName clientTable(String name) {
         TableName table = table(name);
         if (table.isSystem()) {
@@ -53,7 +53,10 @@ record GrpcArguments(ServerConfig config) {
         return table;
     }
 
-    /** The store that has a table. Each ledger has system tables of its own; these are those of the first. */
+    /**
+     * Returns the store from which the call reads {@code table}. Each shard has its own system tables, and for those
+     * this is the store of shard 0.
+     */
     static GuardedStore store(GrpcCall call, TableName table) {
         return table.isSystem() ? call.guard().ledger(0) : call.guard().store();
     }
@@ -74,7 +77,9 @@ record GrpcArguments(ServerConfig config) {
         return number;
     }
 
-    /** The most entries of a list. */
+    /**
+     * Validates a request's limit on the number of results. Returns {@link Long#MAX_VALUE} for 0, which means no limit.
+     */
     static long limit(long limit) {
         return number("limit", limit, 0, Long.MAX_VALUE) == 0 ? Long.MAX_VALUE : limit;
     }
@@ -108,9 +113,10 @@ record GrpcArguments(ServerConfig config) {
     }
 
     /**
-     * The moment to read. Its values count as the call's memory.
+     * Converts a request's read options to a {@link ReadPoint}. Values read at that point are charged to the call's
+     * memory.
      *
-     * @param oneKey whether one key is read, for which one height is enough
+     * @param oneKey whether the request reads a single key, so that one block height suffices even with several shards
      */
     static ReadPoint at(GrpcCall call, HostedStore store, ReadOptions options, boolean oneKey) throws IOException {
         Consistency consistency = switch (options.getConsistency()) {
@@ -120,14 +126,19 @@ record GrpcArguments(ServerConfig config) {
             case CONSISTENCY_EVENTUAL -> Consistency.EVENTUAL;
             case UNRECOGNIZED -> throw unknown("consistency");
         };
-        long lag = options.hasMaxLagMs() ? number("max_lag_ms", options.getMaxLagMs(), 0, LAG_MILLIS_MAX) : LAG_MILLIS;
+        long lag = options.hasMaxLagMs()
+                ? number("max_lag_ms", options.getMaxLagMs(), 0, LAG_MILLIS_MAX)
+                : DEFAULT_LAG_MILLIS;
         ReadPoint now = ReadPoint.NOW
                 .consistency(consistency, lag)
                 .announcing(length -> call.memory().acquire((long) VALUE_COPIES * length));
         return point(now, "at", options.getAt(), store, oneKey).sinceExpired(options.getSinceExpired());
     }
 
-    /** The moment that a field names; the present if it is empty. */
+    /**
+     * Parses the request field {@code field} as a point in time: a date, a time, a block height or a cross-shard
+     * snapshot. Returns {@code now} if the text is empty.
+     */
     static ReadPoint point(ReadPoint now, String field, String text, HostedStore store, boolean oneKey)
             throws IOException {
         if (text.isEmpty()) {
@@ -149,7 +160,7 @@ record GrpcArguments(ServerConfig config) {
         return now.cut(cut);
     }
 
-    /** The shard of a ledger's id. The id may be empty if there is only one. */
+    /** Returns the number of the shard with the given ledger ID. The ID may be empty if there is only one shard. */
     static int shard(HostedStore store, String ledger) throws IOException {
         List<String> ids = store.ledgers();
         if (ledger.isEmpty() && ids.size() > 1) {
@@ -163,7 +174,7 @@ record GrpcArguments(ServerConfig config) {
         return Math.max(0, ids.indexOf(ledger));
     }
 
-    /** The value of a put, or null for a delete. */
+    /** Validates the operation, and returns the value of a put, or null for a delete. */
     byte @Nullable [] value(Operation operation) {
         if (operation.hasValue()) {
             int length = operation.getValue().size();
@@ -183,7 +194,7 @@ record GrpcArguments(ServerConfig config) {
         return null;
     }
 
-    /** When the entry of a put expires; 0 if never. */
+    /** Returns the expiry time of a put, in microseconds since the Unix epoch, or 0 if it never expires. */
     static long expiry(Store store, Operation put) throws IOException {
         if (put.hasTtlSeconds()) {
             return store.expiryAfter(
@@ -192,10 +203,14 @@ record GrpcArguments(ServerConfig config) {
         return put.hasExpiresAt() ? number("expires_at", put.getExpiresAt(), 1, EntryLeaf.NUMBER_MAX) : 0;
     }
 
-    /** @param given whether the request has the message. One without a user is a mistake */
-    static Author onBehalfOf(boolean given, OnBehalfOf named) {
+    /**
+     * Converts a request's {@code on_behalf_of} field, which names the end user, to an {@link Author}.
+     *
+     * @param present whether the request has that field. If it has, an empty user is an error
+     */
+    static Author onBehalfOf(boolean present, OnBehalfOf named) {
         String reference = named.getReference();
-        return given ? Author.onBehalfOf(named.getUser(), reference.isEmpty() ? null : reference) : Author.NONE;
+        return present ? Author.onBehalfOf(named.getUser(), reference.isEmpty() ? null : reference) : Author.NONE;
     }
 
     WriteBatch batch(Store store, BatchRequest request) throws IOException {

@@ -28,103 +28,118 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call, as its handler sees it. Its state belongs to the lane of its connection: each method hands its work to that
- * lane, and the futures complete there. No thread waits for the client.
+ * One gRPC call: the API through which a handler receives requests and sends responses, and the call's timeouts and
+ * clean-up. The stream's state is confined to the connection's {@link CallLoop}. Methods that touch it submit a task to
+ * that loop, and their futures complete there. No thread blocks on the client.
  *
- * <p>Threading: any thread, unless a method says otherwise.
+ * <p>Threading: thread-safe, unless a method says otherwise.
  */
 final class GrpcCall implements Stream.Listener {
-    /** What the objects of one operation take. */
-    private static final int BYTES_OF_MESSAGE = 200;
+    /** The estimated heap size of the Java objects for one parsed protobuf message, such as an operation, in bytes. */
+    private static final int BYTES_PER_MESSAGE = 200;
 
-    /** Messages of a request besides its operations and conditions. */
+    /** How many nested messages a request may have in addition to its operations and conditions. */
     private static final int OTHER_MESSAGES = 4;
 
+    /** The maximum size of a request message for the standard health and reflection services, in bytes. */
     private static final int STANDARD_LENGTH_MAX = 4 << 10;
-    private static final int SHORT_ANSWER = 512;
 
-    /** A client must read at least this number of bytes in each idle timeout. */
+    private static final int SHORT_RESPONSE_BYTES = 512;
+
+    /** The minimum rate at which a client must read responses, in bytes per idle timeout. */
     private static final int SLOWEST_READ = 64 << 10;
 
-    /** The most bytes that a client library takes ahead of its program. */
+    /** The most bytes that a client's gRPC library is assumed to buffer ahead of its application. */
     private static final int READ_AHEAD_MAX = 16 << 20;
 
+    /** How often the caller's credentials are checked again during a long call. */
     private static final long RENEWAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private static final long STOPPING_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final GrpcServer server;
     private final GrpcConnection connection;
-    private final RequestMetadata facts;
+    private final RequestMetadata metadata;
     private final @Nullable GrpcMethod method;
     private final CallMemory memory;
     private final GrpcMessageReader reader;
     private final GrpcResponseWriter writer;
-    private final long begun = System.nanoTime();
-    private final long openings;
+    private final long startNanos = System.nanoTime();
+    private final long openingsAtStart;
     private final CompletableFuture<Void> aborted = new CompletableFuture<>();
 
-    /** How long the call may take. */
-    private volatile long allowedNanos = Long.MAX_VALUE;
+    /** The call's time limit, measured from its start. {@link Long#MAX_VALUE} means no limit. */
+    private volatile long timeoutNanos = Long.MAX_VALUE;
 
-    private volatile @Nullable RuntimeException abortion;
+    private volatile @Nullable RuntimeException abortCause;
     private volatile @Nullable AccessGuard guard;
-    private volatile long admittedAt = begun;
+    private volatile long credentialsCheckedNanos = startNanos;
     private volatile boolean repeatable;
     private volatile String leader = "";
 
-    /** Ends the counting of this call. */
-    private volatile Runnable place;
+    /** Releases the slot that the call currently occupies: as a request, a change stream or an "other" call. */
+    private volatile Runnable releaseSlot;
 
     private volatile byte @Nullable [] reply;
 
-    /** The lines of a quick read, until they go to the log of reads. */
-    private final StringBuilder reads = new StringBuilder(0);
+    /** The read audit log lines of a quick unary read. They are buffered here until {@link #finish} writes them. */
+    private final StringBuilder readLogLines = new StringBuilder(0);
 
-    // ---- Used by the lane.
+    // ---- Confined to the connection's event loop.
     private @Nullable GrpcStatus status;
 
-    /** The call is over once its handler and its outbox have both ended. */
-    private int running = 2;
+    /**
+     * How many of the call's two sides, the handler and the response writer, have not ended yet. At 0, the call's
+     * resources are released.
+     */
+    private int openSides = 2;
 
-    /** The refusals of the memory budget at the last check of the timeouts. */
-    private long refusalsSeen;
+    /** The memory budget's count of rejected reservations, as of the last timeout check. */
+    private long rejectionsSeen;
 
     /**
-     * A request.
+     * A parsed request message.
      *
-     * @param bytes the memory that it has taken
+     * @param bytes the memory that is charged to the call for the message
      */
     record ReceivedMessage<M>(M message, long bytes) {}
 
-    /** @param method null if there is no such method */
+    /**
+     * Creates the call for a new HTTP/2 stream.
+     *
+     * @param method the method that the client calls, or null if the server has no such method
+     */
     GrpcCall(
             GrpcServer server,
             GrpcConnection connection,
             HTTP2Stream stream,
-            RequestMetadata facts,
+            RequestMetadata metadata,
             @Nullable GrpcMethod method,
             boolean gzip) {
         this.server = server;
         this.connection = connection;
-        this.facts = facts;
+        this.metadata = metadata;
         this.method = method;
         this.memory = new CallMemory(server.memory);
         this.reader = new GrpcMessageReader(
-                stream, isOwn() ? server.config.get(LimitSettings.BODY_SIZE) : STANDARD_LENGTH_MAX, gzip, memory);
-        this.writer = new GrpcResponseWriter(stream, connection, facts.id(), this::closed);
-        this.place = server.countOther();
-        this.openings = server.node.openings();
+                stream,
+                isBlockDbService() ? server.config.get(LimitSettings.BODY_SIZE) : STANDARD_LENGTH_MAX,
+                gzip,
+                memory);
+        this.writer = new GrpcResponseWriter(stream, connection, metadata.id(), this::closed);
+        this.releaseSlot = server.countOther();
+        this.openingsAtStart = server.node.openings();
         this.repeatable = method == null || method.access() != GrpcMethod.Access.WRITE;
     }
 
-    /** Whether it is a call of BlockDB's own service. */
-    private boolean isOwn() {
+    /** Returns whether the call belongs to the BlockDB service, and not to the health or reflection service. */
+    private boolean isBlockDbService() {
         return method != null && method.access() != GrpcMethod.Access.OPEN;
     }
 
     // ---- For handlers.
 
-    /** The way to the data for the caller. */
+    /** Returns the guard through which the authenticated caller accesses data. Methods with open access have none. */
     AccessGuard guard() {
         return Objects.requireNonNull(guard, "nobody was admitted");
     }
@@ -133,12 +148,15 @@ final class GrpcCall implements Stream.Listener {
         return memory;
     }
 
-    /** Runs short tasks in order, such as what follows a write. */
+    /** Returns the connection's event loop, for short, non-blocking tasks such as the continuation of a write. */
     Executor loop() {
         return connection.lane;
     }
 
-    /** Runs the work of this call. */
+    /**
+     * Returns the executor for the handler's work. Quick reads run on the event loop, and quick writes on its writer.
+     * Other methods, and all methods if reads may wait for other members, run on the thread pool.
+     */
     Executor workers() {
         if (method == null || !method.quick() || server.waitsForMembers) {
             return server.threads;
@@ -146,63 +164,68 @@ final class GrpcCall implements Stream.Listener {
         return method.access() == GrpcMethod.Access.WRITE ? connection.lane.writer : connection.lane;
     }
 
-    /** Runs tasks that may block. */
+    /** Returns the server's thread pool, for tasks that may block. */
     Executor threads() {
         return server.threads;
     }
 
-    /** Says that the request has no further effect if it is carried out twice. */
+    /** Marks the request as idempotent, so that an unknown outcome is reported as safe to retry. */
     void markRepeatable() {
         repeatable = true;
     }
 
-    /** Says to which ledger the call has written, so that its trailers can name the leader. */
+    /**
+     * Records the ID of the ledger that the call wrote to. If another member leads that ledger, the trailers name it.
+     */
     void wroteTo(String ledger) {
         leader = server.node.otherLeader(ledger);
     }
 
-    /** Counts the call as a live feed instead of a request. */
+    /** Counts the call against the limit for change streams, instead of the limit for requests in progress. */
     void becomeWatcher() {
         memory.keep();
-        moveTo(server.traffic.limits().beginWatch(ClientAddressGroups.of(facts.source())));
+        replaceSlot(server.traffic.limits().beginWatch(ClientAddressGroups.of(metadata.source())));
     }
 
-    private void moveTo(Runnable other) {
-        Runnable before = place;
-        place = other;
+    private void replaceSlot(Runnable other) {
+        Runnable before = releaseSlot;
+        releaseSlot = other;
         before.run();
     }
 
-    /** Fails if the call was cancelled or its time is up. Long work calls this regularly. */
+    /** Throws if the call was aborted or has exceeded its time limit. Long-running work calls this method regularly. */
     void check() {
-        RuntimeException cause = abortion;
+        RuntimeException cause = abortCause;
         if (cause != null) {
             throw cause;
         }
-        if (System.nanoTime() - begun > allowedNanos) {
+        if (System.nanoTime() - startNanos > timeoutNanos) {
             throw timeoutFailure();
         }
     }
 
-    /** As {@link #check}, and fails if the caller's credentials have expired during the call. */
+    /**
+     * Throws if the call was aborted or timed out, or if the caller's credentials have expired or been revoked. The
+     * credentials are checked at most once a second.
+     */
     void checkCaller() throws IOException {
         check();
         AccessGuard known = guard;
-        if (known != null && System.nanoTime() - admittedAt > RENEWAL_NANOS) {
+        if (known != null && System.nanoTime() - credentialsCheckedNanos > RENEWAL_NANOS) {
             if (!known.isAdmitted()) {
                 throw new StoreException(
                         ErrorCode.UNAUTHORIZED, "the credentials of this call have expired or were revoked");
             }
-            admittedAt = System.nanoTime();
+            credentialsCheckedNanos = System.nanoTime();
         }
     }
 
-    /** Completes if the call ends before its handler does. */
+    /** Returns a future that completes when the call is aborted, for example by cancellation or a timeout. */
     CompletableFuture<Void> aborted() {
         return aborted;
     }
 
-    /** Starts work with the {@link #workers}, unless the call has ended by then. */
+    /** Runs a task on {@link #workers}. The future fails instead if {@link #checkCaller} throws at that point. */
     <T> CompletableFuture<T> work(Task<CompletableFuture<T>> task) {
         return Task.startIn(workers(), () -> {
             checkCaller();
@@ -211,7 +234,8 @@ final class GrpcCall implements Stream.Listener {
     }
 
     /**
-     * Runs a step again and again, until it completes with false. The memory that a step takes is released after it.
+     * Runs an asynchronous step repeatedly, until it completes with false or fails. After each step, the memory that it
+     * reserved is released.
      */
     CompletableFuture<Void> repeat(Task<CompletableFuture<Boolean>> step) {
         CompletableFuture<Void> done = new CompletableFuture<>();
@@ -232,7 +256,7 @@ final class GrpcCall implements Stream.Listener {
         });
     }
 
-    /** The next request, or none after the last one. */
+    /** Receives and parses the next request message. The result is empty once the client has ended its stream. */
     <M extends Message> CompletableFuture<Optional<ReceivedMessage<M>>> receive(Parser<M> parser) {
         CompletableFuture<byte @Nullable []> next = new CompletableFuture<>();
         CompletableFuture<Optional<ReceivedMessage<M>>> parsed =
@@ -244,11 +268,11 @@ final class GrpcCall implements Stream.Listener {
     private <M extends Message> ReceivedMessage<M> parse(byte[] bytes, Parser<M> parser) {
         Descriptor type = Objects.requireNonNull(method).descriptor().getInputType();
         try {
-            int messages = isOwn()
+            int messages = isBlockDbService()
                     ? GrpcRequestValidator.check(
                             bytes, type, 2 * server.config.get(LimitSettings.BATCH_OPERATIONS) + OTHER_MESSAGES)
                     : 0;
-            long objects = (messages + 1L) * BYTES_OF_MESSAGE;
+            long objects = (messages + 1L) * BYTES_PER_MESSAGE;
             memory.acquire(objects);
             return new ReceivedMessage<>(parser.parseFrom(bytes), GrpcMessageReader.cost(bytes) + objects);
         } catch (IOException e) {
@@ -256,7 +280,10 @@ final class GrpcCall implements Stream.Listener {
         }
     }
 
-    /** The only request. From then on, a call with one answer has the server's time limit. */
+    /**
+     * Receives the single request of a method without client streaming. For a unary method, the server's request
+     * timeout starts once the request has arrived.
+     */
     <M extends Message> CompletableFuture<M> request(Parser<M> parser) {
         return receive(parser)
                 .thenCompose(first -> receive(parser).thenApply(second -> {
@@ -264,64 +291,73 @@ final class GrpcCall implements Stream.Listener {
                         throw GrpcStatus.Failure.unimplemented("this method takes exactly one request");
                     }
                     if (!isStream()) {
-                        limit(System.nanoTime() - begun + server.requestTimeout.toNanos());
+                        limit(System.nanoTime() - startNanos + server.requestTimeout.toNanos());
                     }
                     return first.get().message();
                 }));
     }
 
-    /** Sets the only answer. It is sent with the status. */
-    void reply(Message answer) {
-        reply = framed(answer);
+    /** Sets the response of a unary call. It is sent together with the status when the handler ends. */
+    void reply(Message response) {
+        reply = framed(response);
     }
 
-    /** A short answer is never refused, because it may say that a write is done. */
-    private byte[] framed(Message answer) {
-        if (answer.getSerializedSize() > SHORT_ANSWER) {
-            memory.acquire(answer.getSerializedSize());
+    /**
+     * Encodes a response as a gRPC frame, and reserves memory for it. A short response needs no reservation, so that
+     * the acknowledgement of a committed write cannot fail for lack of memory.
+     */
+    private byte[] framed(Message response) {
+        if (response.getSerializedSize() > SHORT_RESPONSE_BYTES) {
+            memory.acquire(response.getSerializedSize());
         }
-        return GrpcFrames.of(answer);
+        return GrpcFrames.of(response);
     }
 
-    /** Sends an answer. The future completes once the connection has taken it. */
-    CompletableFuture<Void> send(Message answer) {
-        return send(ByteBuffer.wrap(framed(answer)));
+    /**
+     * Sends one message of a response stream. The future completes once the message has been written to the connection.
+     */
+    CompletableFuture<Void> send(Message response) {
+        return send(ByteBuffer.wrap(framed(response)));
     }
 
-    /** As {@link #send(Message)}, for bytes of {@link GrpcFrames} that the caller has counted. */
+    /**
+     * Sends response messages that {@link GrpcFrames} has already encoded. The caller accounts for their memory. The
+     * future completes once they have been written to the connection.
+     */
     CompletableFuture<Void> send(ByteBuffer frames) {
         CompletableFuture<Void> sent = new CompletableFuture<>();
         connection.lane.execute(() -> {
             writer.add(frames, sent);
-            connection.lane.execute(writer::flush); // Answers that are waiting in the lane join this write.
+            connection.lane.execute(writer::flush); // Queued, so that pending responses join this write.
         });
         return sent;
     }
 
     /**
-     * Converts a failure for the client, and writes a refusal to the security log.
+     * Converts a failure to the status for the client. Authentication failures, lockouts and denied requests are also
+     * written to the security log.
      *
-     * @param harmless whether the request has no further effect if it is carried out twice
+     * @param idempotent whether repeating the request has no further effect
      */
-    GrpcStatus explain(Throwable thrown, boolean harmless) {
+    GrpcStatus explain(Throwable thrown, boolean idempotent) {
         Throwable failure = Task.cause(thrown);
         boolean reopened = ErrorCode.of(failure) == ErrorCode.INTERNAL
                 && (failure instanceof IOException || failure instanceof IllegalStateException)
-                && openings != server.node.openings();
+                && openingsAtStart != server.node.openings();
         GrpcStatus explained = GrpcStatus.of(
                 reopened
                         ? new StoreException(
                                 ErrorCode.UNAVAILABLE, "the database was reopened during this call: repeat it")
                         : failure,
-                harmless,
-                facts.id());
+                idempotent,
+                metadata.id());
         if (explained.http() == 401 || explained.http() == 403 || failure instanceof LockedOutException) {
             AccessGuard known = guard;
             String claimed = failure instanceof UnauthorizedException unknown ? unknown.principal() : "";
             server.gate
                     .trail()
                     .refused(
-                            facts,
+                            metadata,
                             explained.http(),
                             known == null ? claimed : known.caller().id(),
                             explained.text());
@@ -329,11 +365,11 @@ final class GrpcCall implements Stream.Listener {
         return explained;
     }
 
-    /** Ends the call now, although its handler may still work. */
+    /** Ends the call with the status for {@code cause}, without waiting for its handler, which may still be running. */
     void abort(RuntimeException cause) {
         connection.lane.execute(() -> {
-            if (abortion == null) {
-                abortion = cause;
+            if (abortCause == null) {
+                abortCause = cause;
                 status = status == null ? explain(cause, repeatable) : status;
                 writer.abort(status);
                 reader.fail(cause);
@@ -345,47 +381,49 @@ final class GrpcCall implements Stream.Listener {
     // ---- For the server.
 
     RequestMetadata facts() {
-        return facts;
+        return metadata;
     }
 
-    /** Shortens the time that the call may take. */
+    /** Lowers the call's time limit to {@code nanos} from its start. A shorter existing limit is kept. */
     void limit(long nanos) {
-        allowedNanos = Math.min(allowedNanos, nanos);
+        timeoutNanos = Math.min(timeoutNanos, nanos);
     }
 
-    /** Counts the call among the requests in progress. */
+    /** Counts the call against the limits for requests in progress. Throws if one of them is reached. */
     void acquirePermit() {
-        moveTo(server.traffic.limits().begin(ClientAddressGroups.of(facts.source())));
+        replaceSlot(server.traffic.limits().begin(ClientAddressGroups.of(metadata.source())));
     }
 
     void admit(AccessGuard admitted) {
         if (method != null && method.quick() && method.access() == GrpcMethod.Access.READ && !isStream()) {
-            admitted.deferReads(reads);
+            admitted.deferReads(readLogLines);
         }
         guard = admitted;
     }
 
-    /** Ends the call, because its handler has ended. */
+    /** Sends the response and status after the handler has ended. A null {@code failure} means success. */
     void finish(@Nullable Throwable failure) {
-        // Calls that are waiting in the lane add their lines before the batch is written.
-        ReadLog.LineBatch batch = reads.isEmpty() ? null : server.gate.reads().enqueue(reads);
+        // Enqueue the audit lines now but flush them in a later task, so that other calls on the loop share the write.
+        ReadLog.LineBatch batch =
+                readLogLines.isEmpty() ? null : server.gate.reads().enqueue(readLogLines);
         connection.lane.execute(() -> {
-            StoreException refusal = batch == null ? null : batch.flush();
+            StoreException logFailure = batch == null ? null : batch.flush();
             if (status == null) {
-                Throwable cause = refusal == null ? failure : refusal;
+                Throwable cause = logFailure == null ? failure : logFailure;
                 status = cause == null ? GrpcStatus.OK : explain(cause, repeatable);
             }
             byte[] last = reply;
-            if (last != null && refusal == null) {
+            if (last != null && logFailure == null) {
                 writer.add(ByteBuffer.wrap(last), new CompletableFuture<>());
             }
-            // A client begins its next call when it has the status, which can be before this lane hears of that.
+            // Release the request permit before sending the status. Otherwise the client's next call could arrive while
+            // the permit is still held.
             if (!isStream()) {
-                moveTo(server.countOther());
+                replaceSlot(server.countOther());
             }
             writer.name(leader);
             writer.end(status);
-            leave();
+            endSide();
         });
     }
 
@@ -393,32 +431,40 @@ final class GrpcCall implements Stream.Listener {
         if (status == null) {
             abort(GrpcStatus.Failure.cancelled());
         }
-        leave();
+        endSide();
     }
 
-    private void leave() {
-        if (--running > 0) {
+    private void endSide() {
+        if (--openSides > 0) {
             return;
         }
         reader.release();
         memory.release(memory.used());
-        place.run();
+        releaseSlot.run();
         server.forget(this);
         int http = Objects.requireNonNullElse(status, GrpcStatus.OK).http();
-        String route = method == null ? "" : facts.path();
+        String route = method == null ? "" : metadata.path();
         server.traffic
                 .log()
                 .record(
                         new RequestLog.CompletedRequest(
-                                route, facts.method(), http, System.nanoTime() - begun, writer.bytes(), isStream()),
-                        () -> facts);
+                                route,
+                                metadata.method(),
+                                http,
+                                System.nanoTime() - startNanos,
+                                writer.bytes(),
+                                isStream()),
+                        () -> metadata);
     }
 
     private boolean isStream() {
         return method != null && method.descriptor().isServerStreaming();
     }
 
-    /** Ends the call if it, or its client, takes too long. The server calls this several times a second. */
+    /**
+     * Fails the call if it has exceeded its time limit, or if the client sends or reads too slowly. Also ends streaming
+     * calls while the server is stopping. The server calls this method every 100 ms.
+     */
     void checkTimeouts(boolean stopping) {
         connection.lane.execute(() -> {
             long now = System.nanoTime();
@@ -426,18 +472,18 @@ final class GrpcCall implements Stream.Listener {
                     ? STOPPING_NANOS
                     : server.config.get(LimitSettings.IDLE_TIMEOUT).toNanos();
             boolean duplex = method != null && method.descriptor().isClientStreaming();
-            if (now - begun > allowedNanos) {
+            if (now - startNanos > timeoutNanos) {
                 abort(timeoutFailure());
             }
             if (writer.stalledNanos(now) / (stopping ? 1 : timeoutsToRead()) > idle) {
                 status = explain(stallFailure(), repeatable);
                 writer.giveUp(status);
             }
-            refusalsSeen = server.memory.refusals();
+            rejectionsSeen = server.memory.refusals();
             if (stopping && isStream()) {
                 StoreException cause = new StoreException(ErrorCode.UNAVAILABLE, "the server is stopping: call again");
                 if (duplex) {
-                    reader.fail(cause); // What was received is still answered.
+                    reader.fail(cause); // Requests already received still get their responses.
                 } else {
                     abort(cause);
                 }
@@ -454,13 +500,14 @@ final class GrpcCall implements Stream.Listener {
     }
 
     /**
-     * How many idle timeouts a write may wait for the client. A library takes megabytes ahead, and asks for more only
-     * when its program has read much of them. Until then, a slow reader looks like one that has stopped. It gets no
-     * such patience if it holds memory that others lack.
+     * Returns how many idle timeouts a write may stall before the client is given up. A gRPC library buffers megabytes,
+     * and reopens the flow-control window only when its application has read much of them. Until then, a slow reader
+     * looks like a stopped one. The result is 1 if the call holds budget memory while other reservations are being
+     * rejected.
      */
     private long timeoutsToRead() {
-        boolean inTheWay = memory.isCounted() && server.memory.refusals() != refusalsSeen;
-        return inTheWay ? 1 : 1 + Math.min(writer.bytes(), READ_AHEAD_MAX) / SLOWEST_READ;
+        boolean blocksOthers = memory.isCounted() && server.memory.refusals() != rejectionsSeen;
+        return blocksOthers ? 1 : 1 + Math.min(writer.bytes(), READ_AHEAD_MAX) / SLOWEST_READ;
     }
 
     private StoreException stallFailure() {
@@ -471,13 +518,13 @@ final class GrpcCall implements Stream.Listener {
     }
 
     private RuntimeException timeoutFailure() {
-        String message = "no answer within " + TimeUnit.NANOSECONDS.toMillis(allowedNanos) + " ms";
+        String message = "no answer within " + TimeUnit.NANOSECONDS.toMillis(timeoutNanos) + " ms";
         return method != null && method.access() == GrpcMethod.Access.WRITE
                 ? new StoreException(ErrorCode.OUTCOME_UNKNOWN, message + ": the outcome is unknown")
                 : new StoreException(ErrorCode.DEADLINE, message);
     }
 
-    // ---- For Jetty.
+    // ---- Callbacks from Jetty.
 
     @Override
     public void onDataAvailable(Stream stream) {

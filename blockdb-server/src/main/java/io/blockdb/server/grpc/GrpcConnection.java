@@ -5,15 +5,20 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 
-/** What the calls of one connection share. */
+/**
+ * The state that all gRPC calls of one HTTP/2 connection share: the event loop, and the queue of writes to the socket.
+ */
 final class GrpcConnection {
-    /** Runs their short tasks, one at a time and in order. It must never wait. */
+    /**
+     * The event loop that runs the short tasks of this connection's calls, one at a time and in order. They must not
+     * block.
+     */
     final CallLoop lane;
 
-    /** The other end. If it is a proxy, each call may come from another client. */
+    /** The remote address of the connection. If it is a proxy, each call may come from a different client. */
     final InetAddress peer;
 
-    /** Bytes of messages that Jetty has yet to write. Only for the lane. */
+    /** The bytes of response messages that Jetty has yet to write. Confined to the event loop. */
     long unsent;
 
     private final Executor afterReading;
@@ -26,13 +31,19 @@ final class GrpcConnection {
         this.peer = peer;
     }
 
-    /** Runs a task in the lane, together with those of everything else that has just arrived. */
+    /**
+     * Queues a task for newly received input. The event loop is woken only once all ready connections have been read,
+     * so that one wake-up serves many tasks.
+     */
     void arrived(Runnable task) {
         lane.add(task);
         afterReading.execute(lane::wake);
     }
 
-    /** Starts a write after the tasks that are waiting in the lane, together with theirs. Only for the lane. */
+    /**
+     * Queues a socket write. It starts after the tasks that are already in the event loop, together with their writes.
+     * Must be called on the event loop.
+     */
     void write(Runnable write) {
         writes.add(write);
         if (!scheduled) {
@@ -45,8 +56,8 @@ final class GrpcConnection {
     }
 
     /**
-     * Starts all writes. Each write calls this when it ends, because Jetty then collects the others and sends them with
-     * one system call. Any thread may call this.
+     * Starts all queued writes. Each write's completion callback also calls this method, because Jetty then gathers the
+     * other writes into one system call. May be called from any thread.
      */
     void flush() {
         for (Runnable write; (write = writes.poll()) != null; ) {

@@ -6,7 +6,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 
-/** Puts messages into gRPC's frames: one byte that says whether the message is compressed, and four with its length. */
+/**
+ * Encodes protobuf messages in gRPC's length-prefixed framing: a one-byte compression flag, a four-byte length, and the
+ * message. Responses are never compressed.
+ */
 final class GrpcFrames {
     static final int HEAD = 5;
 
@@ -16,11 +19,14 @@ final class GrpcFrames {
         return beginning(message, 0);
     }
 
-    /** The beginning of a frame whose message goes on with further fields of a known length. */
-    static byte[] beginning(Message message, int rest) {
+    /**
+     * Encodes the first part of a frame. The length prefix includes {@code trailingBytes} bytes of further protobuf
+     * fields, which the caller sends directly afterwards.
+     */
+    static byte[] beginning(Message message, int trailingBytes) {
         int length = message.getSerializedSize();
         byte[] frame = new byte[HEAD + length];
-        ByteBuffer.wrap(frame).putInt(1, length + rest);
+        ByteBuffer.wrap(frame).putInt(1, length + trailingBytes);
         try {
             message.writeTo(CodedOutputStream.newInstance(frame, HEAD, length));
         } catch (IOException e) {

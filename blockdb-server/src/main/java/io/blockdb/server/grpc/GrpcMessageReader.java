@@ -13,16 +13,17 @@ import org.eclipse.jetty.http2.api.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the messages of one call, each only when it is asked for. So a client that sends faster than the server works
- * waits for HTTP/2's flow control. A message is counted before it is held.
+ * Reads the request messages of one gRPC call from its HTTP/2 stream. It reads only on demand, so HTTP/2 flow control
+ * applies backpressure to a client that sends too fast. Memory for a message is reserved before its buffer is
+ * allocated.
  *
- * <p>Threading: the lane of the call.
+ * <p>Threading: confined to the connection's event loop.
  */
 final class GrpcMessageReader {
-    /** A message is in memory as received, as parsed, and as keys and values. */
+    /** How many copies of a message are in memory at once: as received, as parsed, and as keys and values. */
     private static final int COPIES = 3;
 
-    private static final int UNPACKED_AT_ONCE = 16 << 10;
+    private static final int DECOMPRESS_CHUNK_BYTES = 16 << 10;
 
     private final Stream stream;
     private final int lengthMax;
@@ -31,11 +32,15 @@ final class GrpcMessageReader {
     private final ByteBuffer head = ByteBuffer.allocate(GrpcFrames.HEAD);
     private @Nullable ByteBuffer body;
     private Stream.@Nullable Data data;
-    private @Nullable CompletableFuture<byte @Nullable []> waiting;
+    private @Nullable CompletableFuture<byte @Nullable []> pending;
     private long waitingSince;
     private @Nullable Throwable failure;
 
-    /** @param gzip whether the client may compress messages */
+    /**
+     * Creates a reader that accepts messages of up to {@code lengthMax} bytes.
+     *
+     * @param gzip whether the call's headers declare gzip, so that messages may be compressed
+     */
     GrpcMessageReader(Stream stream, int lengthMax, boolean gzip, CallMemory memory) {
         this.stream = stream;
         this.lengthMax = lengthMax;
@@ -43,43 +48,46 @@ final class GrpcMessageReader {
         this.memory = memory;
     }
 
-    /** How much memory a message has taken. */
+    /** Returns the bytes of memory that the reader reserves for a message. */
     static long cost(byte[] message) {
         return (long) COPIES * message.length;
     }
 
-    /** Completes a future with the next message, or with null after the last one. */
+    /** Requests the next message. Completes the given future with its bytes, or with null at the end of the stream. */
     void next(CompletableFuture<byte @Nullable []> message) {
         if (failure != null) {
             message.completeExceptionally(failure);
             return;
         }
-        waiting = message;
+        pending = message;
         waitingSince = System.nanoTime();
         read();
     }
 
-    /** Goes on with what has arrived. */
+    /**
+     * Consumes the data that has arrived, as long as a message is requested. Asks Jetty for a callback if more is
+     * needed.
+     */
     void read() {
         try {
-            for (CompletableFuture<byte @Nullable []> asked = waiting; asked != null; asked = waiting) {
+            for (CompletableFuture<byte @Nullable []> requested = pending; requested != null; requested = pending) {
                 Stream.Data next = data != null ? data : stream.readData();
                 data = next;
                 if (next == null) {
                     stream.demand();
                     return;
                 }
-                byte[] message = take(next.frame().getByteBuffer());
+                byte[] message = consume(next.frame().getByteBuffer());
                 boolean last = message == null && next.frame().isEndStream();
                 if (!next.frame().getByteBuffer().hasRemaining()) {
-                    release(); // Jetty repeats the end of the stream for each later read.
+                    release(); // Jetty reports the end of the stream again on each later read.
                 }
                 if (last && head.position() > 0) {
                     throw new IllegalArgumentException("the call ended in the middle of a message");
                 }
                 if (message != null || last) {
-                    waiting = null;
-                    asked.complete(message);
+                    pending = null;
+                    requested.complete(message);
                 }
             }
         } catch (RuntimeException e) {
@@ -87,22 +95,25 @@ final class GrpcMessageReader {
         }
     }
 
-    /** Takes bytes up to the end of a message. Returns the message once it is whole. */
-    private byte @Nullable [] take(ByteBuffer bytes) {
-        ByteBuffer begun = body;
-        if (begun == null) {
+    /**
+     * Consumes bytes up to the end of the current message. Returns the decompressed message, or null if it is still
+     * incomplete.
+     */
+    private byte @Nullable [] consume(ByteBuffer bytes) {
+        ByteBuffer buffer = body;
+        if (buffer == null) {
             if (!fill(head, bytes)) {
                 return null;
             }
-            begun = ByteBuffer.allocate(admit(Integer.toUnsignedLong(head.getInt(1))));
-            body = begun;
+            buffer = ByteBuffer.allocate(reserve(Integer.toUnsignedLong(head.getInt(1))));
+            body = buffer;
             waitingSince = System.nanoTime();
         }
-        if (!fill(begun, bytes)) {
+        if (!fill(buffer, bytes)) {
             return null;
         }
         body = null;
-        return head.clear().get(0) == 0 ? begun.array() : unpacked(begun.array());
+        return head.clear().get(0) == 0 ? buffer.array() : decompress(buffer.array());
     }
 
     private static boolean fill(ByteBuffer to, ByteBuffer from) {
@@ -112,7 +123,7 @@ final class GrpcMessageReader {
         return !to.hasRemaining();
     }
 
-    private int admit(long length) {
+    private int reserve(long length) {
         if (head.get(0) != 0 && !(head.get(0) == 1 && gzip)) {
             throw new IllegalArgumentException("a message is marked as compressed, but the call names no compression");
         }
@@ -128,10 +139,10 @@ final class GrpcMessageReader {
         }
     }
 
-    private byte[] unpacked(byte[] packed) {
+    private byte[] decompress(byte[] compressed) {
         ByteArrayOutputStream plain = new ByteArrayOutputStream();
-        try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(packed))) {
-            for (byte[] part; (part = in.readNBytes(UNPACKED_AT_ONCE)).length > 0; ) {
+        try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(compressed))) {
+            for (byte[] part; (part = in.readNBytes(DECOMPRESS_CHUNK_BYTES)).length > 0; ) {
                 checkLength((long) plain.size() + part.length);
                 memory.acquire(cost(part));
                 plain.writeBytes(part);
@@ -139,32 +150,35 @@ final class GrpcMessageReader {
         } catch (IOException e) {
             throw new IllegalArgumentException("a message is not valid gzip: " + e.getMessage(), e);
         }
-        memory.release(cost(packed));
+        memory.release(cost(compressed));
         return plain.toByteArray();
     }
 
-    /** How long the server has waited for the next message, or for the rest of one; 0 if it does not wait. */
+    /**
+     * Returns how long the reader has waited for the next message, or for the body of the current one. Returns 0 if no
+     * message is requested.
+     */
     long waitingNanos(long now) {
-        return waiting == null ? 0 : now - waitingSince;
+        return pending == null ? 0 : now - waitingSince;
     }
 
     boolean isInMessage() {
         return body != null;
     }
 
-    /** Reads no more. Whoever asks for a message gets the failure. */
+    /** Stops reading, and fails the pending and all later requests for a message. */
     void fail(Throwable cause) {
         failure = failure == null ? cause : failure;
         body = null;
         release();
-        CompletableFuture<byte @Nullable []> asked = waiting;
-        waiting = null;
-        if (asked != null) {
-            asked.completeExceptionally(cause);
+        CompletableFuture<byte @Nullable []> requested = pending;
+        pending = null;
+        if (requested != null) {
+            requested.completeExceptionally(cause);
         }
     }
 
-    /** Gives back what has arrived and was not read. */
+    /** Returns the current data buffer to Jetty, and discards its unread bytes. */
     void release() {
         if (data != null) {
             data.release();

@@ -14,19 +14,22 @@ import io.blockdb.service.StoreException;
 import io.blockdb.service.WriteResult;
 import java.util.Objects;
 
-/** Converts what the store returns to messages. */
+/** Converts the results of the service layer to protobuf messages. */
 final class GrpcMessages {
-    /** A message of a list ends before it gets longer, unless one entry is. Clients accept 4 MiB by default. */
+    /**
+     * The maximum size of the entries in one message of a paged result, in bytes. A single larger entry is still sent.
+     * gRPC clients accept messages of up to 4 MiB by default.
+     */
     static final int PAGE_BYTES = 128 << 10;
 
     private GrpcMessages() {}
 
-    /** Does not copy the array, which nobody may change. */
+    /** Wraps an array without copying it. The array must not be modified afterwards. */
     static ByteString bytes(byte[] bytes) {
         return UnsafeByteOperations.unsafeWrap(bytes);
     }
 
-    /** An entry without its value. */
+    /** Returns a builder for an entry message with only its table, key and sequence number set. */
     static io.blockdb.v1.Entry.Builder key(TableName table, byte[] key, long sequence) {
         return io.blockdb.v1.Entry.newBuilder()
                 .setTable(table.toString())
@@ -36,28 +39,28 @@ final class GrpcMessages {
 
     static io.blockdb.v1.Entry entry(Entry entry) {
         Revision revision = entry.revision();
-        io.blockdb.v1.Entry.Builder shown = key(revision.table(), revision.key(), revision.sequence())
+        io.blockdb.v1.Entry.Builder builder = key(revision.table(), revision.key(), revision.sequence())
                 .setLedgerId(entry.ledger())
                 .setDeleted(revision.state() == Revision.State.DELETED)
                 .setExpiresAt(revision.expiresAt());
         byte[] value = revision.value();
         if (value != null) {
-            shown.setValue(bytes(value));
+            builder.setValue(bytes(value));
         }
         if (revision.state() == Revision.State.ERASED) {
-            shown.setErasureSequence(revision.erasureSequence());
+            builder.setErasureSequence(revision.erasureSequence());
         }
-        BlockRef place = entry.place();
-        if (place != null) {
-            shown.setHeight(place.height())
-                    .setBlockHash(bytes(place.blockHash().toBytes()))
-                    .setTimestamp(place.timestamp());
+        BlockRef block = entry.place();
+        if (block != null) {
+            builder.setHeight(block.height())
+                    .setBlockHash(bytes(block.blockHash().toBytes()))
+                    .setTimestamp(block.timestamp());
         }
         Entry.Author author = entry.author();
         if (author != null) {
-            shown.setAuthor(author.id()).setAuthorName(Objects.requireNonNullElse(author.name(), ""));
+            builder.setAuthor(author.id()).setAuthorName(Objects.requireNonNullElse(author.name(), ""));
         }
-        return shown.build();
+        return builder.build();
     }
 
     static io.blockdb.v1.Commit commit(WriteResult written) {
@@ -68,13 +71,13 @@ final class GrpcMessages {
                 .build();
     }
 
-    static io.blockdb.v1.Commit.Builder commit(String ledger, long sequence, BlockRef place) {
+    static io.blockdb.v1.Commit.Builder commit(String ledger, long sequence, BlockRef block) {
         return io.blockdb.v1.Commit.newBuilder()
                 .setLedgerId(ledger)
                 .setSequence(sequence)
-                .setHeight(place.height())
-                .setBlockHash(bytes(place.blockHash().toBytes()))
-                .setTimestamp(place.timestamp());
+                .setHeight(block.height())
+                .setBlockHash(bytes(block.blockHash().toBytes()))
+                .setTimestamp(block.timestamp());
     }
 
     static StoreException notFound(byte[] key) {

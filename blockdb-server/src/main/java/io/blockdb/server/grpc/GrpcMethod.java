@@ -9,48 +9,50 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A method of a service.
+ * A gRPC method that the server implements.
  *
- * @param descriptor its definition in a proto file
- * @param access how its caller is admitted
- * @param quick whether its handler waits for nothing but room in the queue of commits, unless there are shards
- * @param handler does its work
+ * @param descriptor the method's definition in its proto file
+ * @param access the authentication that a caller needs
+ * @param quick whether the handler can run without a pool thread, because it blocks on nothing except a full commit
+ *     queue. Ignored with shards, where reads may wait for other members
+ * @param handler serves one call
  */
 record GrpcMethod(MethodDescriptor descriptor, Access access, boolean quick, Handler handler) {
-    /** How a caller is admitted. The store checks the rights to tables. */
+    /** The authentication that a method requires. Table permissions are checked later, by the store. */
     enum Access {
-        /** Anybody may call. */
+        /** The method needs no credentials. */
         OPEN,
-        /** The call only reads, which the settings may allow without credentials. */
+        /** The method only reads, so the settings may allow it without credentials. */
         READ,
-        /** The call may write. */
+        /** The method may write. */
         WRITE
     }
 
-    /** Does the work of a call. The call ends when the future completes. */
+    /** Serves one gRPC call. The call ends when the returned future completes. */
     @FunctionalInterface
     interface Handler {
         CompletableFuture<?> handle(GrpcCall call) throws IOException;
     }
 
     /**
-     * Does the work of a call that has one request.
+     * Serves a gRPC call that has exactly one request message.
      *
-     * @param <Q> the request
-     * @param <A> the answer, unless the work sends its answers itself
+     * @param <Q> the type of the request
+     * @param <A> the type of the response. A handler that streams its responses sends them itself, and its result is
+     *     ignored
      */
     @FunctionalInterface
     interface UnaryCallHandler<Q, A> {
         CompletableFuture<? extends A> on(GrpcCall call, Q request) throws IOException;
     }
 
-    /** A method of BlockDB's own service. */
+    /** Returns the descriptor of the BlockDB service's method with the given name. */
     static MethodDescriptor named(String name) {
         return Objects.requireNonNull(
                 BlockDbProto.getDescriptor().getServices().get(0).findMethodByName(name), name);
     }
 
-    /** A method with one request and one answer. */
+    /** Defines a unary method, which has one request and one response. */
     static <Q extends Message> GrpcMethod unary(
             MethodDescriptor descriptor, Access access, Parser<Q> parser, UnaryCallHandler<Q, Message> work) {
         return new GrpcMethod(
@@ -62,7 +64,7 @@ record GrpcMethod(MethodDescriptor descriptor, Access access, boolean quick, Han
                                 call.work(() -> work.on(call, request).thenAccept(call::reply))));
     }
 
-    /** A method with one request and many answers. */
+    /** Defines a server-streaming method, which has one request and any number of responses. */
     static <Q extends Message> GrpcMethod streaming(
             MethodDescriptor descriptor, Access access, Parser<Q> parser, UnaryCallHandler<Q, ?> work) {
         return new GrpcMethod(
@@ -74,17 +76,17 @@ record GrpcMethod(MethodDescriptor descriptor, Access access, boolean quick, Han
                                 call.work(() -> work.on(call, request).thenRun(() -> {}))));
     }
 
-    /** A method with many requests and many answers. Its handler must not block. */
+    /** Defines a bidirectional streaming method. Its handler must not block. */
     static GrpcMethod duplex(MethodDescriptor descriptor, Access access, Handler handler) {
         return new GrpcMethod(descriptor, access, false, handler);
     }
 
-    /** The same method as a {@link #quick} one. It then needs no thread of its own. */
+    /** Returns a copy of this method that is marked as {@link #quick}, so that it runs without a pool thread. */
     GrpcMethod quickly() {
         return new GrpcMethod(descriptor, access, true, handler);
     }
 
-    /** The path in a request. */
+    /** Returns the HTTP/2 path under which clients call the method: {@code /package.Service/Method}. */
     String path() {
         return "/" + descriptor.getService().getFullName() + "/" + descriptor.getName();
     }

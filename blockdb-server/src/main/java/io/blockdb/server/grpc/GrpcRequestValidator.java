@@ -9,8 +9,9 @@ import io.blockdb.service.StoreException;
 import java.io.IOException;
 
 /**
- * Checks a request before it is parsed. Millions of empty operations fit into a few megabytes, but not their objects.
- * And the parser would skip a field of a later release, such as a new condition.
+ * Scans the protobuf encoding of a request before it is parsed. It limits the number of nested messages, because
+ * millions of empty operations fit into a few megabytes, but their objects would exhaust the heap. It also rejects
+ * unknown fields, which the parser would silently skip, such as a new kind of condition from a later release.
  */
 final class GrpcRequestValidator {
     private final CodedInputStream in;
@@ -22,11 +23,14 @@ final class GrpcRequestValidator {
         this.messagesMax = messagesMax;
     }
 
-    /** Returns how many messages the request contains. */
+    /**
+     * Validates an encoded request, and returns the number of nested messages in it. Throws if there are more than
+     * {@code messagesMax}, or if a field is unknown.
+     */
     static int check(byte[] bytes, Descriptor type, int messagesMax) throws IOException {
-        GrpcRequestValidator shape = new GrpcRequestValidator(bytes, messagesMax);
-        shape.walk(type);
-        return shape.messages;
+        GrpcRequestValidator validator = new GrpcRequestValidator(bytes, messagesMax);
+        validator.walk(type);
+        return validator.messages;
     }
 
     private void walk(Descriptor type) throws IOException {

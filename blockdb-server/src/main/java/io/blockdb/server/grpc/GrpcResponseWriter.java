@@ -20,13 +20,13 @@ import org.eclipse.jetty.util.thread.Invocable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the answer of one call: headers, messages and the status. It joins messages that are ready together into one
- * write.
+ * Writes the response of one gRPC call to its HTTP/2 stream: headers, messages, and trailers with the status. Messages
+ * that are ready at the same time are coalesced into one write.
  *
- * <p>Threading: the lane of the call.
+ * <p>Threading: confined to the connection's event loop.
  */
 final class GrpcResponseWriter {
-    private static final int JOINED_MAX = 32 << 10;
+    private static final int COALESCED_BYTES_MAX = 32 << 10;
     private static final HttpField TYPE = new HttpField(HttpHeader.CONTENT_TYPE, "application/grpc");
     private static final HttpField ENCODINGS = new HttpField("grpc-accept-encoding", "gzip");
 
@@ -36,18 +36,20 @@ final class GrpcResponseWriter {
     private final GrpcConnection connection;
     private final String id;
     private final Runnable closed;
-    private final ArrayDeque<Part> parts = new ArrayDeque<>(1);
+    private final ArrayDeque<Part> queued = new ArrayDeque<>(1);
     private @Nullable GrpcStatus status;
     private String leader = "";
-    private boolean begun;
+    private boolean headersSent;
     private boolean writing;
     private long writingSince;
     private boolean statusSent;
-    private boolean over;
+    private boolean ended;
     private long bytes;
 
     /**
-     * @param id the id of the request
+     * Creates the writer for a call's stream.
+     *
+     * @param id the request ID, which the trailers of a failed call report
      * @param closed runs once, when nothing more will be written
      */
     GrpcResponseWriter(HTTP2Stream stream, GrpcConnection connection, String id, Runnable closed) {
@@ -57,47 +59,59 @@ final class GrpcResponseWriter {
         this.closed = closed;
     }
 
-    /** Adds bytes of messages. The future completes once the connection has taken them. */
+    /**
+     * Queues encoded messages for the next {@link #flush}. Completes {@code sent} once they have been written to the
+     * connection, or fails it if the call ends first.
+     */
     void add(ByteBuffer frames, CompletableFuture<Void> sent) {
-        if (over || status != null) {
+        if (ended || status != null) {
             sent.completeExceptionally(GrpcStatus.Failure.cancelled());
             return;
         }
-        parts.add(new Part(frames, sent));
+        queued.add(new Part(frames, sent));
     }
 
-    /** Names the leader in the trailers, unless the name is empty. Call it before {@link #end}. */
+    /**
+     * Sets the node ID for the {@code blockdb-leader} trailer, which is omitted if the ID is empty. Must be called
+     * before {@link #end}.
+     */
     void name(String otherLeader) {
         leader = otherLeader;
     }
 
-    /** Sends the status after the messages. The first status counts. */
-    void end(GrpcStatus how) {
-        status = status == null ? how : status;
+    /** Sends the status after all queued messages. If a status is already set, that one is kept. */
+    void end(GrpcStatus finalStatus) {
+        status = status == null ? finalStatus : status;
         flush();
     }
 
-    /** Sends the status in place of the messages that are waiting. */
-    void abort(GrpcStatus how) {
+    /**
+     * Drops the queued messages, and sends the status. If a status is already set and a write is still in progress,
+     * calls {@link #giveUp} instead.
+     */
+    void abort(GrpcStatus finalStatus) {
         if (status == null) {
             drop();
-            end(how);
+            end(finalStatus);
         } else if (writing) {
-            giveUp(how);
+            giveUp(finalStatus);
         }
     }
 
-    /** Writes what was added, unless a write is in progress. */
+    /**
+     * Starts writing the queued messages and the status. Does nothing if a write is in progress, whose completion
+     * flushes again.
+     */
     void flush() {
-        if (writing || over || statusSent || (parts.isEmpty() && status == null)) {
+        if (writing || ended || statusSent || (queued.isEmpty() && status == null)) {
             return;
         }
         writing = true;
         writingSince = System.nanoTime();
-        List<Part> taken = take();
+        List<Part> taken = takeBatch();
         ByteBuffer data = joined(taken);
         int length = data.remaining();
-        GrpcStatus last = parts.isEmpty() && (taken.isEmpty() || (!begun && fitsAtOnce(length))) ? status : null;
+        GrpcStatus last = queued.isEmpty() && (taken.isEmpty() || (!headersSent && fitsAtOnce(length))) ? status : null;
         statusSent = last != null;
         bytes += length;
         connection.unsent += length;
@@ -109,12 +123,12 @@ final class GrpcResponseWriter {
                 },
                 failure -> connection.lane.execute(() -> written(taken, length, false)));
         DataFrame frame = taken.isEmpty() ? null : new DataFrame(stream.getId(), data, false);
-        boolean first = !begun;
-        begun = true;
+        boolean first = !headersSent;
+        headersSent = true;
         connection.write(() -> write(first, frame, last, done));
     }
 
-    /** Any thread may call this. */
+    /** Passes headers, data and trailers to Jetty. May be called from any thread. */
     private void write(boolean first, @Nullable DataFrame data, @Nullable GrpcStatus last, Callback done) {
         if (!first && data != null) {
             stream.data(data, done);
@@ -127,20 +141,23 @@ final class GrpcResponseWriter {
         }
     }
 
-    /** Jetty lets trailers overtake data that has to wait. So they share a write only if the data will not wait. */
+    /**
+     * Returns whether {@code length} bytes fit into one frame and both flow-control windows. Only then may data and
+     * trailers share a write, because Jetty lets trailers overtake data that has to wait.
+     */
     private boolean fitsAtOnce(int length) {
         return length <= Frame.DEFAULT_MAX_SIZE
                 && length <= stream.getSendWindow()
                 && length <= stream.getSession().getSendWindow() - connection.unsent;
     }
 
-    private List<Part> take() {
+    private List<Part> takeBatch() {
         List<Part> taken = new ArrayList<>(1);
         int length = 0;
-        while (!parts.isEmpty()
-                && (taken.isEmpty() || length + parts.element().bytes.remaining() <= JOINED_MAX)) {
-            length += parts.element().bytes.remaining();
-            taken.add(parts.remove());
+        while (!queued.isEmpty()
+                && (taken.isEmpty() || length + queued.element().bytes.remaining() <= COALESCED_BYTES_MAX)) {
+            length += queued.element().bytes.remaining();
+            taken.add(queued.remove());
         }
         return taken;
     }
@@ -159,7 +176,10 @@ final class GrpcResponseWriter {
         return HttpFields.build(2).add(TYPE).add(ENCODINGS);
     }
 
-    /** Only a failure names its request. A header that is new each time is slow to encode. */
+    /**
+     * Adds the status and the leader to the trailers. The request ID is added only for a failure, because a header
+     * whose value is always new is slow to encode.
+     */
     private HttpFields withStatus(HttpFields.Mutable fields, GrpcStatus last) {
         if (!leader.isEmpty()) {
             fields.add("blockdb-leader", leader);
@@ -194,34 +214,37 @@ final class GrpcResponseWriter {
     }
 
     private void drop() {
-        for (Part part; (part = parts.poll()) != null; ) {
+        for (Part part; (part = queued.poll()) != null; ) {
             part.sent.completeExceptionally(GrpcStatus.Failure.cancelled());
         }
     }
 
     /**
-     * Gives up a client that does not read. The status overtakes the write in progress, which then fails. Jetty's
-     * stream takes one write at a time, so the status goes to its session.
+     * Abandons a client that does not read. Sends the status ahead of the stalled write, which then fails. The trailers
+     * go directly to the HTTP/2 session, because Jetty's stream accepts only one write at a time.
      */
-    void giveUp(GrpcStatus how) {
+    void giveUp(GrpcStatus finalStatus) {
         if (statusSent) {
             reset(org.eclipse.jetty.http2.ErrorCode.CANCEL_STREAM_ERROR);
             return;
         }
-        status = how;
+        status = finalStatus;
         statusSent = true;
         writingSince = System.nanoTime();
         Callback sent = Callback.from(() -> reset(org.eclipse.jetty.http2.ErrorCode.NO_ERROR));
-        connection.write(() -> stream.getSession().frames(stream, List.of(trailers(how)), sent));
+        connection.write(() -> stream.getSession().frames(stream, List.of(trailers(finalStatus)), sent));
     }
 
-    private void reset(org.eclipse.jetty.http2.ErrorCode why) {
-        stream.reset(new ResetFrame(stream.getId(), why.code), Callback.NOOP);
+    private void reset(org.eclipse.jetty.http2.ErrorCode errorCode) {
+        stream.reset(new ResetFrame(stream.getId(), errorCode.code), Callback.NOOP);
     }
 
-    /** A client that is still sending is asked to stop, without an error, so that it reads the status. */
+    /**
+     * Ends the response. If the client is still sending, the stream is reset with {@code NO_ERROR}, so that the client
+     * stops and reads the status.
+     */
     private void close() {
-        over = true;
+        ended = true;
         drop();
         if (!stream.isClosed()) {
             reset(org.eclipse.jetty.http2.ErrorCode.NO_ERROR);
@@ -229,12 +252,12 @@ final class GrpcResponseWriter {
         closed.run();
     }
 
-    /** How long the client has not taken a write; 0 if none is in progress. */
+    /** Returns how long the current write has been waiting for the client, or 0 if no write is in progress. */
     long stalledNanos(long now) {
         return writing ? now - writingSince : 0;
     }
 
-    /** The length of all messages. */
+    /** Returns the total bytes of the messages that have been sent or are being sent. */
     long bytes() {
         return bytes;
     }

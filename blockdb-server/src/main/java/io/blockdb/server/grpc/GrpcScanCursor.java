@@ -15,9 +15,10 @@ import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A scan in progress. It holds nothing open while it waits for its client.
+ * The paging state of one {@code Scan} call. It opens a new store cursor for each page, so nothing stays open while it
+ * waits for the client.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: used by one thread at a time.
  */
 final class GrpcScanCursor {
     private static final int ENTRIES_MAX = 1_000;
@@ -27,9 +28,9 @@ final class GrpcScanCursor {
     private final TableName table;
     private final ScanRequest request;
     private final EntryDetail detail;
-    private KeyRange rest;
-    private long left;
-    private boolean begun;
+    private KeyRange remainingRange;
+    private long remaining;
+    private boolean notesSent;
 
     GrpcScanCursor(GrpcCall call, GuardedStore store, TableName table, ScanRequest request) {
         this.call = call;
@@ -37,42 +38,45 @@ final class GrpcScanCursor {
         this.table = table;
         this.request = request;
         this.detail = GrpcArguments.detail(request.getDetail());
-        this.rest = GrpcArguments.range(request.getRange());
-        this.left = GrpcArguments.limit(request.getLimit());
+        this.remainingRange = GrpcArguments.range(request.getRange());
+        this.remaining = GrpcArguments.limit(request.getLimit());
     }
 
-    /** Sends the next message, and completes with whether another one follows. The first one has the notes. */
-    CompletableFuture<Boolean> next(StoreSnapshot moment, ReadNotes notes) throws IOException {
+    /**
+     * Reads and sends the next page. The future completes with true if another page follows. Only the first page
+     * carries the warnings in {@code notes}.
+     */
+    CompletableFuture<Boolean> next(StoreSnapshot snapshot, ReadNotes notes) throws IOException {
         store.check(table, false);
-        ScanResponse.Builder answer = ScanResponse.newBuilder();
-        if (!begun) {
-            answer.addAllBreaks(notes.breaks()).addAllWarnings(notes.expiry());
-            begun = true;
+        ScanResponse.Builder response = ScanResponse.newBuilder();
+        if (!notesSent) {
+            response.addAllBreaks(notes.breaks()).addAllWarnings(notes.expiry());
+            notesSent = true;
         }
-        int wanted = (int) Math.min(left, ENTRIES_MAX);
+        int pageLimit = (int) Math.min(remaining, ENTRIES_MAX);
         boolean more;
-        try (ScanCursor entries =
-                moment.scan(new StoreScan(table, rest, detail, request.getReverse(), request.getExpired(), wanted))) {
+        try (ScanCursor entries = snapshot.scan(
+                new StoreScan(table, remainingRange, detail, request.getReverse(), request.getExpired(), pageLimit))) {
             more = entries.next();
-            for (int bytes = 0; more && answer.getEntriesCount() < wanted; more = entries.next()) {
+            for (int bytes = 0; more && response.getEntriesCount() < pageLimit; more = entries.next()) {
                 io.blockdb.v1.Entry entry = detail == EntryDetail.KEY
                         ? GrpcMessages.key(table, entries.key(), entries.sequence())
                                 .build()
                         : GrpcMessages.entry(entries.entry());
                 bytes += entry.getSerializedSize();
-                if (bytes > GrpcMessages.PAGE_BYTES && answer.getEntriesCount() > 0) {
+                if (bytes > GrpcMessages.PAGE_BYTES && response.getEntriesCount() > 0) {
                     break;
                 }
-                answer.addEntries(entry);
+                response.addEntries(entry);
             }
             if (more) {
                 byte[] key = entries.key();
-                rest = request.getReverse()
-                        ? KeyRange.between(rest.from(), Arrays.copyOf(key, key.length + 1))
-                        : KeyRange.between(key, rest.to());
+                remainingRange = request.getReverse()
+                        ? KeyRange.between(remainingRange.from(), Arrays.copyOf(key, key.length + 1))
+                        : KeyRange.between(key, remainingRange.to());
             }
         }
-        left = more ? left - answer.getEntriesCount() : 0;
-        return call.send(answer.setAt(moment.cut().toString()).build()).thenApply(sent -> left > 0);
+        remaining = more ? remaining - response.getEntriesCount() : 0;
+        return call.send(response.setAt(snapshot.cut().toString()).build()).thenApply(sent -> remaining > 0);
     }
 }

@@ -39,20 +39,22 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the calls of all connections of HTTP/2, admits them, and runs their methods.
+ * The gRPC server. It receives the streams of all HTTP/2 connections, authenticates each call, and runs its method.
  *
- * <p>Each connection belongs to one of a few lanes. A lane runs short tasks one after the other, on a thread of the
- * HTTP server. So a put or a get needs no thread of its own, and many of them share each change of threads.
+ * <p>Connections are assigned round-robin to one {@link CallLoop} per processor. A loop runs short tasks in order, on a
+ * thread borrowed from the HTTP server. A put or a get therefore needs no thread of its own, and many calls share each
+ * thread hand-off.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class GrpcServer implements Http2Protocol {
-    private static final long LOOK_MILLIS = 100;
+    private static final long TIMEOUT_CHECK_MILLIS = 100;
 
     /**
-     * The most calls that count neither as requests nor as watchers: health checks, and refusals that are not sent yet.
+     * The limit for calls that count neither as requests nor as change streams: health checks, and calls whose final
+     * status is not yet sent, such as rejected ones.
      */
-    private static final int OTHERS_MAX = 2_000;
+    private static final int OTHER_CALLS_MAX = 2_000;
 
     private static final Pattern TIMEOUT = Pattern.compile("([0-9]{1,8})([HMSmun])");
     private static final Pattern TYPE = Pattern.compile("application/grpc(\\+proto)?(;.*)?");
@@ -68,18 +70,18 @@ public final class GrpcServer implements Http2Protocol {
 
     private final GrpcServices services;
     private final List<CallLoop> lanes;
-    private final AtomicInteger others = new AtomicInteger();
+    private final AtomicInteger otherCalls = new AtomicInteger();
     private final AtomicInteger connections = new AtomicInteger();
 
     private final Set<GrpcCall> calls = ConcurrentHashMap.newKeySet();
-    private final AtomicBoolean looking = new AtomicBoolean();
+    private final AtomicBoolean timeoutCheckScheduled = new AtomicBoolean();
 
-    /** By path. They are made for the first call, because loading their classes would delay the start. */
+    /** The methods by HTTP/2 path. Null until the first call, because loading their classes would delay startup. */
     private volatile @Nullable Map<String, GrpcMethod> methods;
 
     private volatile boolean stopping;
 
-    /** A server that answers once the HTTP server hands it connections. */
+    /** Creates the gRPC server. It opens no port, and serves the connections that the HTTP server passes to it. */
     public GrpcServer(
             ServerConfig config,
             SharedPortResources traffic,
@@ -118,22 +120,25 @@ public final class GrpcServer implements Http2Protocol {
         if (!HttpMethod.POST.is(request.getMethod())
                 || type == null
                 || !(type.equals("application/grpc") || TYPE.matcher(type).matches())) {
-            // The routes need HTTP/1.1, and clients that know this error try that by themselves.
+            // Not a gRPC call. The HTTP API needs HTTP/1.1, and clients that understand this error code fall back to
+            // it.
             stream.reset(
                     new ResetFrame(stream.getId(), org.eclipse.jetty.http2.ErrorCode.HTTP_1_1_REQUIRED_ERROR.code),
                     Callback.NOOP);
             return Stream.Listener.AUTO_DISCARD;
         }
 
-        if (others.get() >= OTHERS_MAX && stream.getSession().getStreams().size() > 1) {
-            // A connection with one call is served, so that a flood does not fail the probes of a supervisor.
+        if (otherCalls.get() >= OTHER_CALLS_MAX
+                && stream.getSession().getStreams().size() > 1) {
+            // Reject the call. A connection's only call is exempt, so that a flood cannot fail a supervisor's health
+            // probes.
             stream.reset(
                     new ResetFrame(stream.getId(), org.eclipse.jetty.http2.ErrorCode.REFUSED_STREAM_ERROR.code),
                     Callback.NOOP);
             return Stream.Listener.AUTO_DISCARD;
         }
         String path = String.valueOf(request.getHttpURI().getPath());
-        RequestMetadata facts = new RequestMetadata(
+        RequestMetadata metadata = new RequestMetadata(
                 traffic.log().id(headers.get("x-request-id")),
                 "POST",
                 path,
@@ -141,10 +146,10 @@ public final class GrpcServer implements Http2Protocol {
                 headers.get(HttpHeader.AUTHORIZATION));
         GrpcMethod method = methods().get(path);
         String encoding = headers.get("grpc-encoding");
-        GrpcCall call = new GrpcCall(this, connection, (HTTP2Stream) stream, facts, method, "gzip".equals(encoding));
+        GrpcCall call = new GrpcCall(this, connection, (HTTP2Stream) stream, metadata, method, "gzip".equals(encoding));
         calls.add(call);
         scheduleTimeoutCheck();
-        Executor executor = gate.isSlow(facts.authorization()) ? threads : connection::arrived;
+        Executor executor = gate.isSlow(metadata.authorization()) ? threads : connection::arrived;
         CompletableFuture<?> unused = Task.start(() -> {
                     GrpcMethod checked = check(call, method, encoding, headers.get("grpc-timeout"));
                     return Task.startIn(executor, () -> run(call, checked).thenRun(() -> {}));
@@ -162,7 +167,10 @@ public final class GrpcServer implements Http2Protocol {
         return known;
     }
 
-    /** Refuses a call that cannot be served, and counts it otherwise. */
+    /**
+     * Validates the call's method and headers, applies the client's deadline, and acquires a request permit. Throws if
+     * the call cannot be served.
+     */
     private GrpcMethod check(
             GrpcCall call, @Nullable GrpcMethod method, @Nullable String encoding, @Nullable String timeout) {
         if (method == null) {
@@ -174,9 +182,9 @@ public final class GrpcServer implements Http2Protocol {
                     "the compression " + InputSanitizer.text(encoding) + " is not supported: use gzip");
         }
         if (timeout != null) {
-            call.limit(nanos(timeout));
+            call.limit(parseTimeoutNanos(timeout));
         }
-        // Health checks must get through especially when the server is overloaded.
+        // Unary health checks need no permit, because they must succeed even when the server is overloaded.
         if (method.access() != GrpcMethod.Access.OPEN || method.descriptor().isServerStreaming()) {
             call.acquirePermit();
         }
@@ -184,7 +192,7 @@ public final class GrpcServer implements Http2Protocol {
         return method;
     }
 
-    private static long nanos(String timeout) {
+    private static long parseTimeoutNanos(String timeout) {
         Matcher parts = TIMEOUT.matcher(timeout);
         if (!parts.matches()) {
             throw new IllegalArgumentException(
@@ -206,28 +214,34 @@ public final class GrpcServer implements Http2Protocol {
             Caller caller = gate.admit(call.facts(), method.access() == GrpcMethod.Access.READ);
             call.admit(gate.guard(call.facts(), caller, call.workers()));
             if (method.descriptor().isClientStreaming()) {
-                call.memory().acquire(Http2Protocol.WINDOW); // Jetty holds that much while the call does not read.
+                call.memory().acquire(Http2Protocol.WINDOW); // Jetty buffers this much unread input.
             }
         }
         return method.handler().handle(call);
     }
 
-    /** Counts a new call until it gets a place among the requests, or ends. Run the result then. */
+    /**
+     * Counts a call that holds no request or change stream permit. Run the returned action once the call gets a permit,
+     * or ends.
+     */
     Runnable countOther() {
-        others.incrementAndGet();
-        return others::decrementAndGet;
+        otherCalls.incrementAndGet();
+        return otherCalls::decrementAndGet;
     }
 
     void forget(GrpcCall call) {
         calls.remove(call);
     }
 
-    /** Looks after the time limits of all calls together, and only while there are some. */
+    /**
+     * Schedules the next timeout check, unless one is pending. One timer serves all calls, and runs only while there
+     * are any.
+     */
     private void scheduleTimeoutCheck() {
-        if (!looking.get() && !looking.getAndSet(true)) {
-            CompletableFuture.delayedExecutor(LOOK_MILLIS, TimeUnit.MILLISECONDS, lanes.get(0))
+        if (!timeoutCheckScheduled.get() && !timeoutCheckScheduled.getAndSet(true)) {
+            CompletableFuture.delayedExecutor(TIMEOUT_CHECK_MILLIS, TimeUnit.MILLISECONDS, lanes.get(0))
                     .execute(() -> {
-                        looking.set(false);
+                        timeoutCheckScheduled.set(false);
                         calls.forEach(call -> call.checkTimeouts(stopping));
                         if (!calls.isEmpty()) {
                             scheduleTimeoutCheck();
@@ -236,7 +250,7 @@ public final class GrpcServer implements Http2Protocol {
         }
     }
 
-    /** Begins to end all streams, because the server stops. Other calls may finish. */
+    /** Begins the shutdown: the next timeout check ends all streaming calls. Unary calls may finish. */
     public void stop() {
         stopping = true;
     }

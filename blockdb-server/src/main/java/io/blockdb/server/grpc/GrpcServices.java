@@ -13,13 +13,13 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * What the methods of gRPC need.
+ * The server components on which the gRPC methods depend.
  *
  * @param config the server's settings
- * @param node the node that it serves
- * @param feed the live feed
- * @param transactions the transactions that clients have begun
- * @param proofs makes receipts and checkpoints
+ * @param node the node whose data is served
+ * @param feed the change stream
+ * @param transactions the open transactions of clients
+ * @param proofs creates receipts, checkpoints and other proofs
  * @param requests limits the requests in progress
  */
 public record GrpcServices(
@@ -29,7 +29,7 @@ public record GrpcServices(
         OpenTransactions transactions,
         ProofService proofs,
         RequestLimits requests) {
-    /** All methods, by their paths. */
+    /** Creates all gRPC methods, keyed by HTTP/2 path. */
     Map<String, GrpcMethod> methods() {
         GrpcArguments arguments = new GrpcArguments(config);
         ProofMethods proving = new ProofMethods(arguments, proofs, requests);
@@ -48,7 +48,7 @@ public record GrpcServices(
                 .forEach(method -> all.put(method.path(), method));
         GrpcMethod reflection = ReflectionMethod.method();
         all.put(reflection.path(), reflection);
-        // Older clients know the same messages under this name.
+        // Older clients call the reflection service as v1alpha, which has the same messages.
         all.put(reflection.path().replace(".v1.", ".v1alpha."), reflection);
         return Map.copyOf(all);
     }

@@ -20,18 +20,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a call has ended.
+ * The final status of a gRPC call, which is sent in its trailers.
  *
- * @param code its status code in gRPC
- * @param http the status that HTTP has for the same end, for metrics and logs
- * @param error what went wrong; null if nothing did
+ * @param code the gRPC status code
+ * @param http the equivalent HTTP status, for metrics and logs
+ * @param error the details of the failure, or null if the call succeeded
  */
 record GrpcStatus(Code code, int http, io.blockdb.v1.@Nullable Error error) {
     static final GrpcStatus OK = new GrpcStatus(Code.OK, 200, null);
 
     private static final Logger LOG = LoggerFactory.getLogger(GrpcStatus.class);
 
-    /** Clients accept 8 KiB of trailers, so long lists, keys and texts are cut. */
+    /**
+     * The most operations that an error lists. Like keys and messages, the list is limited because clients accept only
+     * 8 KiB of trailers.
+     */
     private static final int OPERATIONS_MAX = 100;
 
     private static final int KEY_BYTES_MAX = 512;
@@ -67,7 +70,10 @@ record GrpcStatus(Code code, int http, io.blockdb.v1.@Nullable Error error) {
         }
     }
 
-    /** A failure that only gRPC has. */
+    /**
+     * A failure that has no {@link ErrorCode} because it is specific to gRPC, such as a cancelled call or an unknown
+     * method.
+     */
     static final class Failure extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -94,12 +100,12 @@ record GrpcStatus(Code code, int http, io.blockdb.v1.@Nullable Error error) {
     }
 
     /**
-     * Converts a failure. The result contains only what the caller may know.
+     * Converts a failure to a status. An internal error is logged, and its message is withheld from the client.
      *
-     * @param repeatable whether the request has no further effect if it is carried out twice
-     * @param request the id of the request, for the log
+     * @param repeatable whether the request is idempotent, so that it is safe to retry after an unknown outcome
+     * @param requestId the request's ID, for the server's log
      */
-    static GrpcStatus of(Throwable thrown, boolean repeatable, String request) {
+    static GrpcStatus of(Throwable thrown, boolean repeatable, String requestId) {
         Throwable failure = Task.cause(thrown);
         if (failure instanceof Failure own) {
             return own.status;
@@ -107,7 +113,7 @@ record GrpcStatus(Code code, int http, io.blockdb.v1.@Nullable Error error) {
         ErrorCode code = ErrorCode.of(failure);
         io.blockdb.v1.Error.Builder error = io.blockdb.v1.Error.newBuilder()
                 .setCode(code.name())
-                .setMessage(message(code, failure, request))
+                .setMessage(message(code, failure, requestId))
                 .setRetrySafe(code.retrySafe() || (code == ErrorCode.OUTCOME_UNKNOWN && repeatable));
         describe(failure, error);
         io.blockdb.v1.Error built = error.build();
@@ -127,20 +133,20 @@ record GrpcStatus(Code code, int http, io.blockdb.v1.@Nullable Error error) {
             case BUSY -> new GrpcStatus(Code.RESOURCE_EXHAUSTED, 429, built);
             case DISK_FULL -> new GrpcStatus(Code.RESOURCE_EXHAUSTED, 507, built);
             case READ_ONLY, UNAVAILABLE, NO_LEADER -> new GrpcStatus(Code.UNAVAILABLE, 503, built);
-            // Not UNAVAILABLE, because clients and proxies repeat such calls by themselves.
+            // Not UNAVAILABLE, which clients and proxies retry automatically: a write could then be applied twice.
             case DEADLINE, OUTCOME_UNKNOWN -> new GrpcStatus(Code.DEADLINE_EXCEEDED, 504, built);
             case DAMAGED -> new GrpcStatus(Code.DATA_LOSS, 500, built);
             case INTERNAL -> new GrpcStatus(Code.INTERNAL, 500, built);
         };
     }
 
-    private static String message(ErrorCode code, Throwable failure, String request) {
+    private static String message(ErrorCode code, Throwable failure, String requestId) {
         if (code == ErrorCode.INTERNAL) {
-            LOG.error("Request {} failed", request, failure);
+            LOG.error("Request {} failed", requestId, failure);
             return "an internal error, described in the server's log";
         }
         if (code == ErrorCode.DAMAGED) {
-            LOG.error("Request {} found damage: {}", request, failure.getMessage());
+            LOG.error("Request {} found damage: {}", requestId, failure.getMessage());
         }
         String message = InputSanitizer.message(String.valueOf(failure.getMessage()));
         while (escaped(message).length() > MESSAGE_BYTES_MAX) {
@@ -167,7 +173,10 @@ record GrpcStatus(Code code, int http, io.blockdb.v1.@Nullable Error error) {
         }
     }
 
-    /** Adds the trailers. Code and {@code retry_safe} also stand alone, for clients that cannot read the details. */
+    /**
+     * Adds the status to the trailers. The error code and {@code retry_safe} are also sent as separate fields, for
+     * clients that cannot decode the binary details.
+     */
     HttpFields.Mutable addTo(HttpFields.Mutable fields) {
         if (error == null) {
             return fields.add(SUCCESS);
@@ -181,7 +190,7 @@ record GrpcStatus(Code code, int http, io.blockdb.v1.@Nullable Error error) {
                 .add("blockdb-retry-safe", Boolean.toString(error.getRetrySafe()));
     }
 
-    /** The message {@code google.rpc.Status}, whose fields are the code, the text and the details. */
+    /** Encodes a {@code google.rpc.Status} message, whose three fields are the code, the message and the details. */
     private byte[] details(Message detail) {
         ByteString.Output bytes = ByteString.newOutput();
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
@@ -196,7 +205,7 @@ record GrpcStatus(Code code, int http, io.blockdb.v1.@Nullable Error error) {
         return bytes.toByteString().toByteArray();
     }
 
-    /** What went wrong, for people. */
+    /** Returns the human-readable error message, or an empty string if the call succeeded. */
     String text() {
         return error == null ? "" : error.getMessage();
     }
@@ -206,7 +215,7 @@ record GrpcStatus(Code code, int http, io.blockdb.v1.@Nullable Error error) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         for (int i = 0; i < bytes.length; i++) {
             byte next = bytes[i];
-            // HTTP/2 allows no space at either end of a field.
+            // Percent-encode a leading or trailing space too, because HTTP/2 forbids it in a field value.
             boolean plain = next == ' ' ? i > 0 && i < bytes.length - 1 : next > ' ' && next <= '~' && next != '%';
             escaped.append(plain ? String.valueOf((char) next) : "%%%02X".formatted(next));
         }

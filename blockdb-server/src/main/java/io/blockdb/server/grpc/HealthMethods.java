@@ -14,15 +14,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** gRPC's standard health service. It answers as {@code /health/ready} does, or as the other two probes. */
+/**
+ * The standard gRPC health service. It reports readiness like {@code /health/ready}. The service names {@code liveness}
+ * and {@code readable} correspond to {@code /health/live} and {@code /health/readable}.
+ */
 record HealthMethods(Node node) {
-    /** The name to probe if a server that is recovering must not be restarted. */
+    /**
+     * The service name for liveness probes. It always reports {@code SERVING}, so that a recovering server is not
+     * restarted.
+     */
     private static final String LIVENESS = "liveness";
 
-    /** The name to probe if a server that refuses writes should still get reads. */
+    /** The service name that reports whether the server can serve reads, even if it rejects writes. */
     private static final String READABLE = "readable";
 
-    private static final long LOOK_SECONDS = 1;
+    private static final long POLL_SECONDS = 1;
 
     List<GrpcMethod> methods() {
         ServiceDescriptor service = HealthProto.getDescriptor().getServices().get(0);
@@ -69,7 +75,7 @@ record HealthMethods(Node node) {
         return call.repeat(() -> {
             ServingStatus now = status(request.getService());
             return last.getAndSet(now) == now
-                    ? new CompletableFuture<Boolean>().completeOnTimeout(true, LOOK_SECONDS, TimeUnit.SECONDS)
+                    ? new CompletableFuture<Boolean>().completeOnTimeout(true, POLL_SECONDS, TimeUnit.SECONDS)
                     : call.send(HealthCheckResponse.newBuilder().setStatus(now).build())
                             .thenApply(sent -> true);
         });

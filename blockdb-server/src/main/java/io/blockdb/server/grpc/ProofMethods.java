@@ -30,9 +30,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Receipts, bundles, checkpoints and consistency proofs, as the texts that LEDGER.md defines. */
+/**
+ * The gRPC methods that return receipts, bundles, state proofs, checkpoints and consistency proofs. The proofs are sent
+ * in their text formats (see docs/internals/LEDGER.md), and not as protobuf structures.
+ */
 record ProofMethods(GrpcArguments asked, ProofService proofs, RequestLimits requests) {
-    private static final int SMALL_PROOF = 16 << 10;
+    private static final int SMALL_PROOF_BYTES = 16 << 10;
 
     List<GrpcMethod> methods() {
         return List.of(
@@ -71,20 +74,21 @@ record ProofMethods(GrpcArguments asked, ProofService proofs, RequestLimits requ
             receipt = withPermit(
                     call,
                     () -> proofs.endorsements()
-                                    .of(proofs.receipt(current(call, shard), sequence, request.getCosigned()), wanted)
-                            ::writeJson);
+                                    .of(
+                                            proofs.receipt(awaitCurrent(call, shard), sequence, request.getCosigned()),
+                                            wanted)::writeJson);
         } else {
             TableName table = GrpcArguments.table(request.getTable());
             byte[] key = asked.key(request.getKey());
             boolean named = !request.getLedgerId().isEmpty();
             int shard = named ? GrpcArguments.shard(store, request.getLedgerId()) : shardOf(store, table, key);
-            receipt = receipt(call, current(call, shard), table, key, sequence, request.getCosigned(), wanted);
+            receipt = receipt(call, awaitCurrent(call, shard), table, key, sequence, request.getCosigned(), wanted);
         }
         return CompletableFuture.completedFuture(
                 GetReceiptResponse.newBuilder().setReceiptBytes(receipt).build());
     }
 
-    /** The receipt of an entry that was just read. */
+    /** Returns the JSON receipt for an entry that the call has just read. */
     ByteString receipt(GrpcCall call, Revision entry) throws IOException {
         int shard = shardOf(call.guard().store(), entry.table(), entry.key());
         return receipt(
@@ -101,8 +105,11 @@ record ProofMethods(GrpcArguments asked, ProofService proofs, RequestLimits requ
         return table.isSystem() ? 0 : store.shardOf(table, key);
     }
 
-    /** A ledger that has every acknowledged write. */
-    private LedgerTarget current(GrpcCall call, int shard) throws IOException {
+    /**
+     * Waits until this member's replica of the shard has every acknowledged write, and returns the shard as a target
+     * for proofs.
+     */
+    private LedgerTarget awaitCurrent(GrpcCall call, int shard) throws IOException {
         LedgerTarget target = new LedgerTarget(call.guard(), shard, false);
         proofs.awaitCurrent(target);
         return target;
@@ -127,19 +134,22 @@ record ProofMethods(GrpcArguments asked, ProofService proofs, RequestLimits requ
     }
 
     private ByteString withPermit(GrpcCall call, Task<ByteProducer> proof) throws IOException {
-        Runnable endTurn = requests.awaitTurn();
+        Runnable releasePermit = requests.awaitTurn();
         try {
-            return counted(call, proof.run());
+            return serialize(call, proof.run());
         } finally {
-            endTurn.run();
+            releasePermit.run();
         }
     }
 
-    /** The JSON of a proof, in pieces. A large one is counted, because it stays in memory after the turn has ended. */
-    private static ByteString counted(GrpcCall call, ByteProducer proof) throws IOException {
+    /**
+     * Serialises a proof to JSON, in chunks. A large result is charged to the call's memory, because it outlives the
+     * permit under which it was built.
+     */
+    private static ByteString serialize(GrpcCall call, ByteProducer proof) throws IOException {
         ByteString.Output json = ByteString.newOutput();
         proof.writeTo(json);
-        if (json.size() > SMALL_PROOF) {
+        if (json.size() > SMALL_PROOF_BYTES) {
             call.memory().acquire(json.size());
         }
         return json.toByteString();
@@ -172,19 +182,19 @@ record ProofMethods(GrpcArguments asked, ProofService proofs, RequestLimits requ
                     "the key belongs to ledger " + store.ledgers().get(home));
         }
         int limit = request.getLimit() == 0 ? StateRequest.USUAL_LIMIT : request.getLimit();
-        List<Runnable> turn = new ArrayList<>(1);
+        List<Runnable> permit = new ArrayList<>(1);
         try {
             StateRequest page = StateRequest.of(question, limit, request.getCosigned());
-            StateProof proof = proofs.state(current(call, shard), page, () -> {
-                if (turn.isEmpty()) {
-                    turn.add(requests.awaitTurn());
+            StateProof proof = proofs.state(awaitCurrent(call, shard), page, () -> {
+                if (permit.isEmpty()) {
+                    permit.add(requests.awaitTurn());
                 }
             });
             return CompletableFuture.completedFuture(GetStateProofResponse.newBuilder()
-                    .setProofBytes(counted(call, proof::writeJson))
+                    .setProofBytes(serialize(call, proof::writeJson))
                     .build());
         } finally {
-            turn.forEach(Runnable::run);
+            permit.forEach(Runnable::run);
         }
     }
 
@@ -207,15 +217,15 @@ record ProofMethods(GrpcArguments asked, ProofService proofs, RequestLimits requ
 
     private CompletableFuture<GetCheckpointsResponse> checkpoints(GrpcCall call, GetCheckpointsRequest request)
             throws IOException {
-        GetCheckpointsResponse.Builder answer = GetCheckpointsResponse.newBuilder();
+        GetCheckpointsResponse.Builder response = GetCheckpointsResponse.newBuilder();
         for (MemberProofCalls.Signed signed : proofs.checkpoints(request.getCosigned())) {
-            answer.addCheckpoints(io.blockdb.v1.Checkpoint.newBuilder()
+            response.addCheckpoints(io.blockdb.v1.Checkpoint.newBuilder()
                     .setLedgerId(signed.ledger().toString())
                     .setTreeSize(signed.treeSize())
                     .setNote(signed.note())
                     .addAllVkeys(signed.keys()));
         }
-        return CompletableFuture.completedFuture(answer.build());
+        return CompletableFuture.completedFuture(response.build());
     }
 
     private CompletableFuture<GetConsistencyProofResponse> consistency(
@@ -224,7 +234,8 @@ record ProofMethods(GrpcArguments asked, ProofService proofs, RequestLimits requ
         long to = request.hasNewSize()
                 ? GrpcArguments.number("new_size", request.getNewSize(), from, Long.MAX_VALUE)
                 : -1;
-        LedgerTarget target = current(call, GrpcArguments.shard(call.guard().store(), request.getLedgerId()));
+        LedgerTarget target =
+                awaitCurrent(call, GrpcArguments.shard(call.guard().store(), request.getLedgerId()));
         return CompletableFuture.completedFuture(GetConsistencyProofResponse.newBuilder()
                 .setProof(proofs.growth(target, from, to).toJson())
                 .build());

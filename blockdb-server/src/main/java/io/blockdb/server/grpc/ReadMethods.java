@@ -24,7 +24,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Get, scan and history. A list reads its next message only after the client has taken the last one. */
+/**
+ * The gRPC methods {@code Get}, {@code Scan} and {@code History}. The two streaming methods read the next page only
+ * after the previous one has been written to the connection.
+ */
 record ReadMethods(GrpcArguments asked, ProofMethods proofs) {
     List<GrpcMethod> methods() {
         return List.of(
@@ -41,17 +44,17 @@ record ReadMethods(GrpcArguments asked, ProofMethods proofs) {
         byte[] key = asked.key(request.getKey());
         GuardedStore store = GrpcArguments.store(call, table);
         ReadPoint at = GrpcArguments.at(call, store, request.getOptions(), true).only(table, key);
-        CompletableFuture<StoreSnapshot> moment = store.read(at);
-        return Task.after(moment, call.workers(), () -> {
-            Entry entry = moment.join().get(table, key, EntryDetail.AUTHOR);
-            Task<GetResponse> answer =
-                    () -> answer(call, request, entry, store.notes().ofKey(table, at, key, entry != null));
+        CompletableFuture<StoreSnapshot> snapshot = store.read(at);
+        return Task.after(snapshot, call.workers(), () -> {
+            Entry entry = snapshot.join().get(table, key, EntryDetail.AUTHOR);
+            Task<GetResponse> response =
+                    () -> response(call, request, entry, store.notes().ofKey(table, at, key, entry != null));
             boolean mayBlock = request.getReceipt() || !at.isPresent();
-            return mayBlock ? Task.later(call.threads(), answer) : Task.now(answer);
+            return mayBlock ? Task.later(call.threads(), response) : Task.now(response);
         });
     }
 
-    private GetResponse answer(GrpcCall call, GetRequest request, @Nullable Entry entry, ReadNotes notes)
+    private GetResponse response(GrpcCall call, GetRequest request, @Nullable Entry entry, ReadNotes notes)
             throws IOException {
         if (entry == null) {
             throw GrpcMessages.notFound(request.getKey().toByteArray(), notes);
@@ -60,12 +63,16 @@ record ReadMethods(GrpcArguments asked, ProofMethods proofs) {
         if (revision.value() == null) {
             throw new ErasedException(revision.erasureSequence());
         }
-        GetResponse.Builder answer =
+        GetResponse.Builder response =
                 GetResponse.newBuilder().setEntry(GrpcMessages.entry(entry)).addAllBreaks(notes.breaks());
-        return (request.getReceipt() ? answer.setReceiptBytes(proofs.receipt(call, revision)) : answer).build();
+        return (request.getReceipt() ? response.setReceiptBytes(proofs.receipt(call, revision)) : response).build();
     }
 
-    /** The notes of a list, once the store has its moment. Only those of the past need a thread that may block. */
+    /**
+     * Finds the warnings about expired records and recording gaps for a range read. Call it once the snapshot is open.
+     * A read of the present has no warnings. For a historical read, the search may block, so it runs on the thread
+     * pool.
+     */
     static CompletableFuture<ReadNotes> notes(
             GrpcCall call, GuardedStore store, TableName table, ReadPoint at, KeyRange range) {
         Task<ReadNotes> search = () -> {
@@ -83,8 +90,8 @@ record ReadMethods(GrpcArguments asked, ProofMethods proofs) {
         ReadPoint shown = request.getExpired() ? at.sinceExpired(true) : at;
         KeyRange range = GrpcArguments.range(request.getRange());
         return store.read(at)
-                .thenCompose(moment -> notes(call, store, table, shown, range)
-                        .thenCompose(notes -> call.repeat(() -> listing.next(moment, notes))));
+                .thenCompose(snapshot -> notes(call, store, table, shown, range)
+                        .thenCompose(notes -> call.repeat(() -> listing.next(snapshot, notes))));
     }
 
     private CompletableFuture<Void> history(GrpcCall call, HistoryRequest request) throws IOException {
@@ -94,13 +101,14 @@ record ReadMethods(GrpcArguments asked, ProofMethods proofs) {
         long first = GrpcArguments.number("from_sequence", request.getFromSequence(), 0, Long.MAX_VALUE);
         AtomicLong next = new AtomicLong(first);
         ReadPoint at = GrpcArguments.at(call, store, request.getOptions(), true).only(table, key);
-        CompletableFuture<StoreSnapshot> moment = store.read(at);
-        // After that read, this member is as current as was asked.
+        CompletableFuture<StoreSnapshot> snapshot = store.read(at);
+        // The snapshot read has already met the requested consistency, so the search for recording gaps can use local
+        // state.
         Task<ReadNotes> search = () -> store.notes().ofChanges(table, null, at.consistency(Consistency.EVENTUAL, 0));
-        return moment.thenCompose(fixed -> Task.later(call.threads(), search))
+        return snapshot.thenCompose(fixed -> Task.later(call.threads(), search))
                 .thenCompose(notes -> call.repeat(() -> {
                     store.check(table, false);
-                    StoreSnapshot.History page = moment.join()
+                    StoreSnapshot.History page = snapshot.join()
                             .history(
                                     table,
                                     key,
@@ -110,12 +118,12 @@ record ReadMethods(GrpcArguments asked, ProofMethods proofs) {
                     if (page.revisions().isEmpty() && first == 0) {
                         throw GrpcMessages.notFound(key, notes);
                     }
-                    HistoryResponse.Builder answer = HistoryResponse.newBuilder();
+                    HistoryResponse.Builder response = HistoryResponse.newBuilder();
                     if (next.getAndSet(page.next()) == first) {
-                        answer.addAllBreaks(notes.breaks());
+                        response.addAllBreaks(notes.breaks());
                     }
-                    page.revisions().forEach(entry -> answer.addEntries(GrpcMessages.entry(entry)));
-                    return call.send(answer.build()).thenApply(sent -> page.next() >= 0);
+                    page.revisions().forEach(entry -> response.addEntries(GrpcMessages.entry(entry)));
+                    return call.send(response.build()).thenApply(sent -> page.next() >= 0);
                 }));
     }
 }

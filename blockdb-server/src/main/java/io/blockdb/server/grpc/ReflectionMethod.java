@@ -16,9 +16,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** gRPC's standard reflection service, with which tools such as grpcurl need no proto file. */
+/** The standard gRPC reflection service, which lets tools such as grpcurl work without a proto file. */
 final class ReflectionMethod {
-    /** None of them imports another. */
+    /**
+     * The proto files that reflection describes. None imports another, so a response never has to include dependencies.
+     */
     private static final List<FileDescriptor> FILES =
             List.of(BlockDbProto.getDescriptor(), HealthProto.getDescriptor(), ReflectionProto.getDescriptor());
 
@@ -37,45 +39,52 @@ final class ReflectionMethod {
                 call -> serve(call, REQUESTS_MAX));
     }
 
-    /** Reads without waiting for the client, so that a stranger's requests never pile up. The answers stay counted. */
-    private static CompletableFuture<Void> serve(GrpcCall call, int left) {
+    /**
+     * Serves up to {@code remaining} more requests. It reads the next request without waiting for the client to read
+     * the last response, so that an unauthenticated client's requests never pile up. Responses stay charged to the
+     * call's memory.
+     */
+    private static CompletableFuture<Void> serve(GrpcCall call, int remaining) {
         return call.receive(ServerReflectionRequest.parser()).thenCompose(next -> {
             if (next.isEmpty()) {
                 return CompletableFuture.completedFuture(null);
             }
-            if (left == 0) {
+            if (remaining == 0) {
                 throw new StoreException(
                         ErrorCode.TOO_LARGE, "a call takes " + REQUESTS_MAX + " questions: call again");
             }
-            CompletableFuture<Void> unused = call.send(answer(next.get().message()));
-            return serve(call, left - 1);
+            CompletableFuture<Void> unused = call.send(respond(next.get().message()));
+            return serve(call, remaining - 1);
         });
     }
 
-    private static ServerReflectionResponse answer(ServerReflectionRequest request) {
-        ServerReflectionResponse.Builder answer =
+    private static ServerReflectionResponse respond(ServerReflectionRequest request) {
+        ServerReflectionResponse.Builder response =
                 ServerReflectionResponse.newBuilder().setOriginalRequest(request);
         if (request.hasListServices()) {
             ListServiceResponse.Builder list = ListServiceResponse.newBuilder();
             FILES.forEach(file -> list.addService(ServiceResponse.newBuilder()
                     .setName(file.getServices().get(0).getFullName())));
-            return answer.setListServicesResponse(list).build();
+            return response.setListServicesResponse(list).build();
         }
         for (FileDescriptor file : FILES) {
             if (file.getName().equals(request.getFileByFilename())
                     || defines(file, request.getFileContainingSymbol())) {
-                return answer.setFileDescriptorResponse(FileDescriptorResponse.newBuilder()
+                return response.setFileDescriptorResponse(FileDescriptorResponse.newBuilder()
                                 .addFileDescriptorProto(file.toProto().toByteString()))
                         .build();
             }
         }
-        return answer.setErrorResponse(ErrorResponse.newBuilder()
+        return response.setErrorResponse(ErrorResponse.newBuilder()
                         .setErrorCode(GrpcStatus.Code.NOT_FOUND.number())
                         .setErrorMessage("there is no such file or symbol"))
                 .build();
     }
 
-    /** Whether a file has a service, message or enum of a name, or the one that contains it. */
+    /**
+     * Returns whether {@code symbol} names a top-level service, message or enum of the file, or something nested in
+     * one.
+     */
     private static boolean defines(FileDescriptor file, String symbol) {
         return Stream.of(file.getServices(), file.getMessageTypes(), file.getEnumTypes())
                 .flatMap(List::stream)

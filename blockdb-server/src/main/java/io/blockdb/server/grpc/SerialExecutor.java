@@ -10,10 +10,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs tasks one at a time and in order, on a borrowed thread. Waking a thread costs more than most of these tasks. So
- * tasks can gather before a thread is woken, and a thread that has run them all goes on with a follow-up.
+ * An executor that runs tasks one at a time and in order, on a thread borrowed from another executor. Waking a thread
+ * costs more than most of the tasks. Callers can therefore queue several tasks before one {@link #wake}, and a thread
+ * that has drained the queue goes on to run a follow-up task.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class SerialExecutor implements FollowUpExecutor {
     private static final Logger LOG = LoggerFactory.getLogger(SerialExecutor.class);
@@ -22,20 +23,23 @@ final class SerialExecutor implements FollowUpExecutor {
 
     private final Executor threads;
     private final int tasksBeforeFollowUp;
-    private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
-    private final AtomicBoolean awake = new AtomicBoolean();
+    private final Queue<Runnable> queue = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean scheduled = new AtomicBoolean();
     private volatile @Nullable Thread runner;
 
-    // Only the runner uses the rest.
+    // ---- Confined to the thread that is running the tasks.
 
     private @Nullable FollowUp followUp;
 
-    /** How many more tasks may run before {@link #followUp}. */
+    /** How many more tasks may run before the pending {@link #followUp} is abandoned for its fallback. */
     private int tasksLeft;
 
     /**
-     * @param threads must take every task
-     * @param tasksBeforeFollowUp how many further tasks a follow-up waits for at most
+     * Creates an idle executor.
+     *
+     * @param threads provides the thread, and must never reject a task
+     * @param tasksBeforeFollowUp the most queued tasks that may delay a follow-up. If there are more, its fallback runs
+     *     instead
      */
     SerialExecutor(Executor threads, int tasksBeforeFollowUp) {
         this.threads = threads;
@@ -48,14 +52,14 @@ final class SerialExecutor implements FollowUpExecutor {
         wake();
     }
 
-    /** Adds a task. The caller sees to it that {@link #wake} follows. */
+    /** Queues a task without starting a thread. The caller must ensure that {@link #wake} is called afterwards. */
     void add(Runnable task) {
-        waiting.add(task);
+        queue.add(task);
     }
 
-    /** Has the waiting tasks run. */
+    /** Borrows a thread to run the queued tasks, unless there are none or a thread is running them already. */
     void wake() {
-        if (!awake.get() && !waiting.isEmpty() && awake.compareAndSet(false, true)) {
+        if (!scheduled.get() && !queue.isEmpty() && scheduled.compareAndSet(false, true)) {
             threads.execute(this::run);
         }
     }
@@ -72,7 +76,7 @@ final class SerialExecutor implements FollowUpExecutor {
 
     private void run() {
         runner = Thread.currentThread();
-        for (Runnable task; (task = waiting.poll()) != null; ) {
+        for (Runnable task; (task = queue.poll()) != null; ) {
             FollowUp overdue = followUp;
             if (overdue != null && tasksLeft-- == 0) {
                 followUp = null;
@@ -83,7 +87,7 @@ final class SerialExecutor implements FollowUpExecutor {
         FollowUp next = followUp;
         followUp = null;
         runner = null;
-        awake.set(false);
+        scheduled.set(false);
         wake();
         if (next != null) {
             runLogged(next.task);

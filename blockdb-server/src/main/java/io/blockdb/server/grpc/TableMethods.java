@@ -37,7 +37,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Lists, creates and alters tables, and their legal holds. */
+/** The gRPC methods that list, create and alter tables, and that list, place and release legal holds. */
 final class TableMethods {
     private TableMethods() {}
 
@@ -72,25 +72,25 @@ final class TableMethods {
                         GrpcMethod.named("PlaceHold"),
                         GrpcMethod.Access.WRITE,
                         PlaceHoldRequest.parser(),
-                        TableMethods::place),
+                        TableMethods::placeHold),
                 GrpcMethod.unary(
                         GrpcMethod.named("ReleaseHold"),
                         GrpcMethod.Access.WRITE,
                         ReleaseHoldRequest.parser(),
-                        TableMethods::release));
+                        TableMethods::releaseHold));
     }
 
     private static CompletableFuture<ListTablesResponse> list(GrpcCall call, ListTablesRequest request)
             throws IOException {
         GuardedStore store = call.guard().store();
-        CompletableFuture<StoreSnapshot> moment = store.read(
+        CompletableFuture<StoreSnapshot> snapshot = store.read(
                 GrpcArguments.at(call, store, request.getOptions(), false).onlyDefinitions());
-        return Task.after(moment, call.workers(), () -> {
-            TableRules rules = moment.join().rules();
-            ListTablesResponse.Builder answer =
+        return Task.after(snapshot, call.workers(), () -> {
+            TableRules rules = snapshot.join().rules();
+            ListTablesResponse.Builder response =
                     ListTablesResponse.newBuilder().setImplicitTablesOff(!rules.implicitTables());
-            for (StoreSnapshot.Table table : moment.join().tables(request.getSizes())) {
-                Table.Builder shown = Table.newBuilder()
+            for (StoreSnapshot.Table table : snapshot.join().tables(request.getSizes())) {
+                Table.Builder builder = Table.newBuilder()
                         .setName(table.info().name().toString())
                         .setPolicy(
                                 table.info().policy() == TablePolicy.VERSIONED
@@ -101,12 +101,12 @@ final class TableMethods {
                         .setRequire(rules.of(table.info().name()))
                         .setKeep(text(table.retention().keep()))
                         .setEraseAfter(text(table.retention().eraseAfter()));
-                answer.addTables(
+                response.addTables(
                         table.size() == null
-                                ? shown
-                                : shown.setEntries(table.size().entries()));
+                                ? builder
+                                : builder.setEntries(table.size().entries()));
             }
-            return CompletableFuture.completedFuture(answer.build());
+            return CompletableFuture.completedFuture(response.build());
         });
     }
 
@@ -120,7 +120,7 @@ final class TableMethods {
         call.markRepeatable();
         GuardedStore store = call.guard().store();
         List<Operation> definitions = TableDefinitions.create(
-                new Operation.CreateTable(named(request.getName()), policy, request.getErasable()),
+                new Operation.CreateTable(requiredTable(request.getName()), policy, request.getErasable()),
                 period("keep", request.getKeep()),
                 period("erase_after", request.getEraseAfter()),
                 request.getProved(),
@@ -141,7 +141,7 @@ final class TableMethods {
         return define(
                         call,
                         TableDefinitions.alter(
-                                named(request.getName()),
+                                requiredTable(request.getName()),
                                 request.hasErasable() ? request.getErasable() : null,
                                 period("keep", request.getKeep()),
                                 period("erase_after", request.getEraseAfter()),
@@ -172,12 +172,12 @@ final class TableMethods {
     private static CompletableFuture<ListHoldsResponse> holds(GrpcCall call, ListHoldsRequest request)
             throws IOException {
         GuardedStore store = call.guard().store();
-        CompletableFuture<StoreSnapshot> moment = store.read(
+        CompletableFuture<StoreSnapshot> snapshot = store.read(
                 GrpcArguments.at(call, store, request.getOptions(), false).onlyDefinitions());
-        return Task.after(moment, call.workers(), () -> {
-            ListHoldsResponse.Builder answer = ListHoldsResponse.newBuilder();
-            for (Hold hold : moment.join().holds()) {
-                answer.addHoldsBuilder()
+        return Task.after(snapshot, call.workers(), () -> {
+            ListHoldsResponse.Builder response = ListHoldsResponse.newBuilder();
+            for (Hold hold : snapshot.join().holds()) {
+                response.addHoldsBuilder()
                         .setName(hold.name())
                         .setTable(hold.table().toString())
                         .setPrefix(ByteString.copyFrom(hold.prefix()))
@@ -186,15 +186,15 @@ final class TableMethods {
                         .setTimestamp(hold.timestamp())
                         .setSequence(hold.sequence());
             }
-            return CompletableFuture.completedFuture(answer.build());
+            return CompletableFuture.completedFuture(response.build());
         });
     }
 
-    private static CompletableFuture<PlaceHoldResponse> place(GrpcCall call, PlaceHoldRequest request)
+    private static CompletableFuture<PlaceHoldResponse> placeHold(GrpcCall call, PlaceHoldRequest request)
             throws IOException {
         Operation hold = new Operation.PlaceHold(
                 request.getName(),
-                named(request.getTable()),
+                requiredTable(request.getTable()),
                 request.getPrefix().toByteArray(),
                 request.getReason());
         return define(call, List.of(hold))
@@ -204,8 +204,11 @@ final class TableMethods {
                         .build());
     }
 
-    /** A late repetition could release a newer hold of the same name, so this call is not repeatable. */
-    private static CompletableFuture<ReleaseHoldResponse> release(GrpcCall call, ReleaseHoldRequest request)
+    /**
+     * Releases a legal hold. The call is not marked as idempotent, because a late retry could release a newer hold of
+     * the same name.
+     */
+    private static CompletableFuture<ReleaseHoldResponse> releaseHold(GrpcCall call, ReleaseHoldRequest request)
             throws IOException {
         return commit(call, List.of(new Operation.ReleaseHold(request.getName(), request.getReason())))
                 .thenApply(commit -> ReleaseHoldResponse.newBuilder()
@@ -214,8 +217,11 @@ final class TableMethods {
                         .build());
     }
 
-    /** A forgotten name must not change the default table. */
-    private static TableName named(String name) {
+    /**
+     * Parses a required table name. An empty name is rejected, so that an omitted field cannot change the default
+     * table.
+     */
+    private static TableName requiredTable(String name) {
         if (name.isEmpty()) {
             throw new IllegalArgumentException("the name of the table is missing");
         }

@@ -28,7 +28,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Transactions. Each lives on one call, and on the member that has taken the call. */
+/**
+ * The gRPC methods {@code Transact} and {@code ResolveTransaction}. Each transaction is one bidirectional stream, and
+ * its state is held by the member that received the call.
+ */
 record TransactionMethods(GrpcArguments asked, ServerConfig config, String nodeId, OpenTransactions transactions) {
     List<GrpcMethod> methods() {
         return List.of(
@@ -72,22 +75,22 @@ record TransactionMethods(GrpcArguments asked, ServerConfig config, String nodeI
                         .thenCompose(state -> state.map(CompletableFuture::completedFuture)
                                 .orElseGet(() -> transactions.rollback(guard, id)));
         return ended.thenApply(end -> {
-            ResolveTransactionResponse.Builder answer = ResolveTransactionResponse.newBuilder()
+            ResolveTransactionResponse.Builder response = ResolveTransactionResponse.newBuilder()
                     .setCommitted(end.committed())
                     .setReason(end.reason());
-            commit(end, id).ifPresent(answer::setCommit);
-            return answer.build();
+            commit(end, id).ifPresent(response::setCommit);
+            return response.build();
         });
     }
 
     private static Optional<io.blockdb.v1.Commit> commit(TransactionEnd end, String id) {
         return Optional.ofNullable(end.committed() ? end.place() : null)
-                .map(place -> GrpcMessages.commit(end.ledger(), end.sequence(), place)
+                .map(block -> GrpcMessages.commit(end.ledger(), end.sequence(), block)
                         .setTransactionId(id)
                         .build());
     }
 
-    /** The requests of one transaction. One thread at a time uses it. */
+    /** Executes the requests of one {@code Transact} call in order. Used by one thread at a time. */
     private static final class TransactionStream {
         private final GrpcArguments arguments;
         private final OpenTransactions transactions;
@@ -105,7 +108,10 @@ record TransactionMethods(GrpcArguments asked, ServerConfig config, String nodeI
             this.call = call;
         }
 
-        /** Answers the next request, and completes with whether another one may follow. */
+        /**
+         * Receives and executes the next request, and sends its response. The future completes with true if the
+         * transaction is still open.
+         */
         CompletableFuture<Boolean> next() {
             return call.receive(TransactRequest.parser()).thenCompose(next -> {
                 if (next.isEmpty() && hasWritten) {
@@ -114,20 +120,23 @@ record TransactionMethods(GrpcArguments asked, ServerConfig config, String nodeI
                 }
                 return next.isEmpty()
                         ? CompletableFuture.completedFuture(false)
-                        : call.work(() -> answer(next.get().message()))
-                                .thenCompose(answer -> call.send(answer.build()))
+                        : call.work(() -> execute(next.get().message()))
+                                .thenCompose(response -> call.send(response.build()))
                                 .thenApply(sent -> !ended);
             });
         }
 
-        /** Rolls the transaction back, unless it has ended. If that fails, its timeout does it. */
+        /**
+         * Rolls the transaction back if it is still open. If the rollback fails, the future completes with false, and
+         * the transaction's timeout ends it later.
+         */
         CompletableFuture<Boolean> abandon() {
             return id.isEmpty() || ended
                     ? CompletableFuture.completedFuture(true)
                     : transactions.rollback(call.guard(), id).handle((end, failure) -> failure == null);
         }
 
-        private CompletableFuture<TransactResponse.Builder> answer(TransactRequest request) {
+        private CompletableFuture<TransactResponse.Builder> execute(TransactRequest request) {
             if (id.isEmpty() != request.hasBegin()) {
                 throw new IllegalArgumentException("the first request of a transaction must be begin, and no other");
             }
@@ -172,38 +181,39 @@ record TransactionMethods(GrpcArguments asked, ServerConfig config, String nodeI
                                     : CompletableFuture.completedFuture(null),
                             threads,
                             () -> {
-                                TransactResponse.Builder answer = TransactResponse.newBuilder();
+                                TransactResponse.Builder response = TransactResponse.newBuilder();
                                 Entry entry = transaction.get(table, key, EntryDetail.AUTHOR);
                                 if (entry != null && entry.revision().value() == null) {
                                     throw new ErasedException(entry.revision().erasureSequence());
                                 }
                                 return CompletableFuture.completedFuture(
-                                        entry == null ? answer : answer.addEntries(GrpcMessages.entry(entry)));
+                                        entry == null ? response : response.addEntries(GrpcMessages.entry(entry)));
                             }));
         }
 
         private CompletableFuture<TransactResponse.Builder> scan(TransactRequest.Scan scan) {
             TableName table = GrpcArguments.clientTable(scan.getTable());
             KeyRange range = GrpcArguments.range(scan.getRange());
-            int most = arguments.config().get(LimitSettings.PAGE_ENTRIES);
-            long limit = scan.getLimit() == 0 ? most : GrpcArguments.number("limit", scan.getLimit(), 1, most);
+            int maxEntries = arguments.config().get(LimitSettings.PAGE_ENTRIES);
+            long limit =
+                    scan.getLimit() == 0 ? maxEntries : GrpcArguments.number("limit", scan.getLimit(), 1, maxEntries);
             return transactions.inside(
                     call.guard(),
                     id,
                     transaction -> Task.now(() -> {
-                        TransactResponse.Builder answer = TransactResponse.newBuilder();
+                        TransactResponse.Builder response = TransactResponse.newBuilder();
                         AtomicLong bytes = new AtomicLong();
                         byte[] next = transaction.scan(table, range, EntryDetail.VALUE, entry -> {
                             io.blockdb.v1.Entry shown = GrpcMessages.entry(entry);
                             boolean fits = bytes.addAndGet(shown.getSerializedSize()) <= GrpcMessages.PAGE_BYTES
-                                    && answer.getEntriesCount() < limit;
-                            if (fits || answer.getEntriesCount() == 0) {
-                                answer.addEntries(shown);
+                                    && response.getEntriesCount() < limit;
+                            if (fits || response.getEntriesCount() == 0) {
+                                response.addEntries(shown);
                                 return true;
                             }
                             return false;
                         });
-                        return next == null ? answer : answer.setNextKey(GrpcMessages.bytes(next));
+                        return next == null ? response : response.setNextKey(GrpcMessages.bytes(next));
                     }));
         }
 
@@ -231,9 +241,9 @@ record TransactionMethods(GrpcArguments asked, ServerConfig config, String nodeI
 
         private TransactResponse.Builder end(TransactionEnd end) {
             ended = true;
-            TransactResponse.Builder answer = TransactResponse.newBuilder();
-            commit(end, id).ifPresent(answer::setCommit);
-            return answer;
+            TransactResponse.Builder response = TransactResponse.newBuilder();
+            commit(end, id).ifPresent(response::setCommit);
+            return response;
         }
     }
 }

@@ -22,7 +22,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The live feed. */
+/** The gRPC method {@code Watch}, which serves the change stream. */
 record WatchMethod(GrpcArguments asked, Feed feed) {
     private static final String ALL_TABLES = "*";
 
@@ -34,7 +34,7 @@ record WatchMethod(GrpcArguments asked, Feed feed) {
     private CompletableFuture<Void> watch(GrpcCall call, WatchRequest request) throws IOException {
         GuardedStore store = call.guard().store();
         WatchFilter selection = selection(request);
-        io.blockdb.server.feed.WatchParameters wanted = new io.blockdb.server.feed.WatchParameters(
+        io.blockdb.server.feed.WatchParameters parameters = new io.blockdb.server.feed.WatchParameters(
                 selection,
                 FeedPermissions.of(call.guard(), selection, request.getValues()),
                 GrpcEventFormat.FORM,
@@ -42,20 +42,21 @@ record WatchMethod(GrpcArguments asked, Feed feed) {
                         ? GrpcArguments.number("from_sequence", request.getFromSequence(), 0, Long.MAX_VALUE)
                         : -1,
                 request.getLastEventId().isEmpty() ? null : request.getLastEventId());
-        int named =
-                request.getLedgerId().isEmpty() ? wanted.shard() : GrpcArguments.shard(store, request.getLedgerId());
+        int shard = request.getLedgerId().isEmpty()
+                ? parameters.shard()
+                : GrpcArguments.shard(store, request.getLedgerId());
         call.becomeWatcher();
-        CompletableFuture<Void> over = new CompletableFuture<>();
+        CompletableFuture<Void> finished = new CompletableFuture<>();
         try {
-            Feed.Watch watch = feed.watch(wanted.narrowed(store, named), () -> new CallSink(call, over));
+            Feed.Watch watch = feed.watch(parameters.narrowed(store, shard), () -> new CallSink(call, finished));
             CompletableFuture<?> unused = call.aborted().thenRun(() -> {
                 watch.onConnectionLost();
-                over.complete(null);
+                finished.complete(null);
             });
         } catch (WatchRefusedException e) {
-            over.completeExceptionally(e);
+            finished.completeExceptionally(e);
         }
-        return over;
+        return finished;
     }
 
     private WatchFilter selection(WatchRequest request) {
@@ -75,12 +76,12 @@ record WatchMethod(GrpcArguments asked, Feed feed) {
                 : WatchFilter.ofPrefix(table, asked.key(request.getPrefix()));
     }
 
-    /** Passes the events of a watcher to its call. */
+    /** Sends the events of one change stream subscription as response messages of its gRPC call. */
     private record CallSink(GrpcCall call, CompletableFuture<Void> over) implements EventSink {
         @Override
-        public void write(ByteBuffer bytes, EventSink.WriteCallback answer) {
+        public void write(ByteBuffer bytes, EventSink.WriteCallback callback) {
             CompletableFuture<?> unused =
-                    call.send(bytes).whenComplete((sent, failure) -> answer.onWriteComplete(failure));
+                    call.send(bytes).whenComplete((sent, failure) -> callback.onWriteComplete(failure));
         }
 
         @Override
@@ -100,8 +101,8 @@ record WatchMethod(GrpcArguments asked, Feed feed) {
     }
 
     /**
-     * The fields of a message can be written one after the other. So the id is each watcher's own, and all share the
-     * entry.
+     * Encodes change stream events as {@code WatchResponse} messages. Protobuf fields can be concatenated, so the event
+     * ID is encoded for each watcher, while all watchers share one encoding of the entry.
      */
     private enum GrpcEventFormat implements EventFormat {
         FORM;
@@ -125,7 +126,7 @@ record WatchMethod(GrpcArguments asked, Feed feed) {
         @Override
         public ChunkedBytes data(
                 FeedEntry entry, LedgerId ledger, boolean sharded, boolean withValue, @Nullable Boolean batchEnd) {
-            io.blockdb.v1.Entry.Builder shown = GrpcMessages.key(entry.table(), entry.key(), entry.sequence())
+            io.blockdb.v1.Entry.Builder builder = GrpcMessages.key(entry.table(), entry.key(), entry.sequence())
                     .setLedgerId(ledger.toString())
                     .setDeleted(!entry.put())
                     .setExpiresAt(entry.expiresAt())
@@ -135,19 +136,19 @@ record WatchMethod(GrpcArguments asked, Feed feed) {
             byte[] value = entry.value();
             Long erasure = entry.erasure();
             if (withValue && value != null) {
-                shown.setValue(GrpcMessages.bytes(value));
+                builder.setValue(GrpcMessages.bytes(value));
             }
             if (withValue && erasure != null) {
-                shown.setErasureSequence(erasure);
+                builder.setErasureSequence(erasure);
             }
-            WatchResponse.Builder response = WatchResponse.newBuilder().setEntry(shown);
+            WatchResponse.Builder response = WatchResponse.newBuilder().setEntry(builder);
             if (batchEnd != null) {
                 response.setBatchEnd(batchEnd);
             }
             return ChunkedBytes.of(response.build().toByteArray());
         }
 
-        /** The status of the call says why it ends. */
+        /** Returns an empty message, because the call's status reports why the stream ends. */
         @Override
         public byte[] ending(StoreException cause) {
             return heartbeat(null);

@@ -15,7 +15,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Put, delete and batch. No thread waits for the disk. */
+/**
+ * The gRPC methods {@code Put}, {@code Delete}, {@code Batch} and {@code StreamWrite}. They commit asynchronously, so
+ * no thread is held per call while it waits for the fsync.
+ */
 record WriteMethods(GrpcArguments asked) {
     List<GrpcMethod> methods() {
         return List.of(
@@ -52,9 +55,9 @@ record WriteMethods(GrpcArguments asked) {
             batch.setOnBehalfOf(request.getOnBehalfOf());
         }
         if (request.hasIfSequence()) {
-            batch.addConditions(on(put).setIfSequence(request.getIfSequence()));
+            batch.addConditions(conditionOn(put).setIfSequence(request.getIfSequence()));
         } else if (request.getIfAbsent()) {
-            batch.addConditions(on(put).setIfAbsent(true));
+            batch.addConditions(conditionOn(put).setIfAbsent(true));
         }
         return write(call, batch.build())
                 .thenApply(commit -> PutResponse.newBuilder().setCommit(commit).build());
@@ -71,14 +74,14 @@ record WriteMethods(GrpcArguments asked) {
             batch.setOnBehalfOf(request.getOnBehalfOf());
         }
         if (request.hasIfSequence()) {
-            batch.addConditions(on(delete).setIfSequence(request.getIfSequence()));
+            batch.addConditions(conditionOn(delete).setIfSequence(request.getIfSequence()));
         }
         return write(call, batch.build())
                 .thenApply(
                         commit -> DeleteResponse.newBuilder().setCommit(commit).build());
     }
 
-    private static Condition.Builder on(Operation.Builder operation) {
+    private static Condition.Builder conditionOn(Operation.Builder operation) {
         return Condition.newBuilder().setTable(operation.getTable()).setKey(operation.getKey());
     }
 

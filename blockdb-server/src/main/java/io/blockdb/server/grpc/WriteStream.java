@@ -18,16 +18,20 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the batches of one call. Many are on their way at once, so that they share syncs. It reads no further request
- * while too much is unanswered. A batch that names a key of an unfinished one waits for it, because a write can
- * overtake another that waits for a lock or for another shard.
+ * Serves one {@code StreamWrite} call. Its batches are pipelined, so that they share fsyncs (group commit), and the
+ * responses are sent in request order. Reading pauses while too many batches or bytes are unacknowledged. A batch that
+ * shares a key with an unfinished batch waits for all earlier ones, because it could otherwise overtake a write that is
+ * waiting for a lock or another shard.
  *
- * <p>Threading: the lane of the call.
+ * <p>Threading: confined to the connection's event loop.
  */
 final class WriteStream {
     private static final int BATCHES_MAX = 1_024;
 
-    /** Of memory, which is several times the length of the requests. */
+    /**
+     * The memory of unacknowledged batches at which reading pauses, in bytes. A request is charged several times its
+     * encoded length.
+     */
     private static final long BYTES_MAX = 8 << 20;
 
     private final GrpcArguments arguments;
@@ -35,14 +39,14 @@ final class WriteStream {
     private final CompletableFuture<Void> done = new CompletableFuture<>();
     private final CRC32C checksum = new CRC32C();
 
-    /** The checksums of the keys of unfinished batches. Two keys with the same checksum only cause a wait. */
-    private final Set<Integer> busy = new HashSet<>();
+    /** The CRC32C checksums of the keys of unfinished batches. A collision only causes an unnecessary wait. */
+    private final Set<Integer> pendingKeyChecksums = new HashSet<>();
 
-    /** Completes once all batches so far have ended and their answers are handed to the call. */
-    private CompletableFuture<Void> answered = CompletableFuture.completedFuture(null);
+    /** Completes once all batches submitted so far have ended, and their responses are queued for sending. */
+    private CompletableFuture<Void> responsesQueued = CompletableFuture.completedFuture(null);
 
-    private int batches;
-    private long bytes;
+    private int pendingBatches;
+    private long pendingBytes;
     private boolean reading;
 
     WriteStream(GrpcArguments arguments, GrpcCall call) {
@@ -56,7 +60,7 @@ final class WriteStream {
     }
 
     private void read() {
-        if (reading || batches >= BATCHES_MAX || bytes >= BYTES_MAX) {
+        if (reading || pendingBatches >= BATCHES_MAX || pendingBytes >= BYTES_MAX) {
             return;
         }
         reading = true;
@@ -64,7 +68,9 @@ final class WriteStream {
                 .whenCompleteAsync(
                         (next, failure) -> {
                             if (failure == null && next.isPresent()) {
-                                take(next.get().message().getBatch(), next.get().bytes());
+                                accept(
+                                        next.get().message().getBatch(),
+                                        next.get().bytes());
                             } else {
                                 end(failure);
                             }
@@ -72,9 +78,9 @@ final class WriteStream {
                         call.loop());
     }
 
-    /** Ends the call after the last answer. Nothing more is read. */
+    /** Ends the call once all submitted batches have their responses. No further request is read. */
     private void end(@Nullable Throwable failure) {
-        CompletableFuture<?> unused = answered.thenRun(() -> {
+        CompletableFuture<?> unused = responsesQueued.thenRun(() -> {
             if (failure == null) {
                 done.complete(null);
             } else {
@@ -83,7 +89,7 @@ final class WriteStream {
         });
     }
 
-    private void take(BatchRequest batch, long memory) {
+    private void accept(BatchRequest batch, long memory) {
         try {
             call.checkCaller();
         } catch (IOException | RuntimeException e) {
@@ -93,10 +99,10 @@ final class WriteStream {
         List<Integer> keys = new ArrayList<>(batch.getOperationsCount() + batch.getConditionsCount());
         batch.getOperationsList().forEach(operation -> keys.add(checksum(operation.getKey())));
         batch.getConditionsList().forEach(condition -> keys.add(checksum(condition.getKey())));
-        if (Collections.disjoint(busy, keys)) {
+        if (Collections.disjoint(pendingKeyChecksums, keys)) {
             write(batch, keys, memory);
         } else {
-            CompletableFuture<?> unused = answered.thenRunAsync(() -> write(batch, keys, memory), call.loop());
+            CompletableFuture<?> unused = responsesQueued.thenRunAsync(() -> write(batch, keys, memory), call.loop());
         }
     }
 
@@ -107,35 +113,39 @@ final class WriteStream {
     }
 
     private void write(BatchRequest batch, List<Integer> keys, long memory) {
-        busy.addAll(keys);
-        batches++;
-        bytes += memory;
+        pendingKeyChecksums.addAll(keys);
+        pendingBatches++;
+        pendingBytes += memory;
         boolean repeatable = !batch.getRequestId().isEmpty();
         CompletableFuture<StreamWriteResponse> result = call.work(() -> {
                     GuardedStore store = call.guard().store();
                     return store.write(arguments.batch(store, batch), call.loop());
                 })
                 .handle((written, failure) -> {
-                    StreamWriteResponse.Builder answer = StreamWriteResponse.newBuilder();
+                    StreamWriteResponse.Builder response = StreamWriteResponse.newBuilder();
                     return (failure == null
-                                    ? answer.setCommit(GrpcMessages.commit(written))
-                                    : answer.setError(Objects.requireNonNull(
+                                    ? response.setCommit(GrpcMessages.commit(written))
+                                    : response.setError(Objects.requireNonNull(
                                             call.explain(failure, repeatable).error())))
                             .build();
                 });
-        answered = answered.thenAcceptBothAsync(result, (before, answer) -> answer(answer, keys, memory), call.loop());
+        responsesQueued = responsesQueued.thenAcceptBothAsync(
+                result, (before, response) -> respond(response, keys, memory), call.loop());
         reading = false;
         read();
     }
 
-    /** A batch keeps its place until the client has taken the answer. */
-    private void answer(StreamWriteResponse answer, List<Integer> keys, long memory) {
-        keys.forEach(busy::remove);
-        CompletableFuture<?> unused = call.send(ByteBuffer.wrap(GrpcFrames.of(answer)))
+    /**
+     * Sends a batch's response. The batch counts against the limits until the response has been written to the
+     * connection.
+     */
+    private void respond(StreamWriteResponse response, List<Integer> keys, long memory) {
+        keys.forEach(pendingKeyChecksums::remove);
+        CompletableFuture<?> unused = call.send(ByteBuffer.wrap(GrpcFrames.of(response)))
                 .whenCompleteAsync(
                         (sent, failure) -> {
-                            batches--;
-                            bytes -= memory;
+                            pendingBatches--;
+                            pendingBytes -= memory;
                             call.memory().release(memory);
                             read();
                         },

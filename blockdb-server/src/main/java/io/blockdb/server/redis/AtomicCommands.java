@@ -8,24 +8,29 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands that take effect together: a single one, or those between {@code MULTI} and {@code EXEC}.
+ * Redis commands that execute atomically: a single command, or those between {@code MULTI} and {@code EXEC}.
  *
  * @param calls the commands, in order
- * @param watched for each key that must not have changed, what {@link Keyspace#version} has said
- * @param places null for a single command. Otherwise the reply is an array, and this receives where each element
- *     begins. The elements of commands that are not about keys are left out
- * @param onBehalfOf the end user and the reference of what they write
+ * @param watched the {@link Keyspace#version} of each watched key at the time of its {@code WATCH}
+ * @param places null for a single command. For a transaction, the reply is an array, and running the commands fills in
+ *     the byte offset of each element. Commands that access no keys run after the commit, so their elements are empty
+ *     until then
+ * @param onBehalfOf the end user and reference that are recorded with the writes
  */
 record AtomicCommands(List<RedisCall> calls, Map<RedisKey, Long> watched, int @Nullable [] places, Author onBehalfOf) {
-    /** The most keys that a batch of the ledger writes. */
+    /** The most keys that one batch can write to the ledger. */
     static final int KEYS_MAX = 10_000;
 
-    /** More commands, or more words of one, would hold up the other clients of a selector. */
+    /**
+     * The most commands of a transaction that still run inline. More would delay the other clients of the same selector
+     * thread.
+     */
     private static final int QUICK_CALLS = 16;
 
+    /** The most words of a command, and the most watched keys, that still allow running inline. */
     static final int QUICK_WORDS = 1_000;
 
-    /** A single command. */
+    /** Wraps a single command outside a transaction. */
     static AtomicCommands of(RedisCall call) {
         return new AtomicCommands(List.of(call), Map.of(), null, Author.NONE);
     }
@@ -39,7 +44,7 @@ record AtomicCommands(List<RedisCall> calls, Map<RedisKey, Long> watched, int @N
         return false;
     }
 
-    /** Whether it may keep a thread busy for long. */
+    /** Returns whether the commands may run for too long for a selector thread: they scan, or are numerous or large. */
     boolean isLong() {
         for (RedisCall call : calls) {
             if (call.command().kind() == RedisCommand.Kind.SCAN
@@ -54,7 +59,10 @@ record AtomicCommands(List<RedisCall> calls, Map<RedisKey, Long> watched, int @N
         return calls.stream().anyMatch(call -> call.command().kind() == RedisCommand.Kind.SCAN);
     }
 
-    /** The keys that the commands may write, ordered, so that two clients never wait for one another. */
+    /**
+     * Returns the keys that the commands may write, sorted. Locking them in that order prevents deadlocks between Redis
+     * clients.
+     */
     Set<RedisKey> written() {
         Set<RedisKey> keys = new TreeSet<>();
         for (RedisCall call : calls) {

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.util.Locale;
 
-/** The command {@code CLIENT}, with its subcommands. */
+/** Implements the Redis command {@code CLIENT} and its subcommands. */
 final class ClientCommand {
     private ClientCommand() {}
 
@@ -29,21 +29,24 @@ final class ClientCommand {
             client.label(request.latin(2).toLowerCase(Locale.ROOT), request.latin(3));
             reply.ok();
         } else if ((subcommand.equals("no-evict") || subcommand.equals("no-touch")) && size == 3) {
-            // There is no cache from which keys are evicted.
+            // Accepted without effect, because BlockDB never evicts.
             reply.ok();
         } else {
             throw unknown(request);
         }
     }
 
-    /** The refusal of an unknown subcommand. */
+    /** Returns the error for an unknown subcommand, or for one with the wrong number of arguments. */
     static CommandException unknown(RedisRequest request) {
         return new CommandException("ERR unknown subcommand or wrong number of arguments for '"
                 + request.shown(1) + "'. Try "
                 + request.name().toUpperCase(Locale.ROOT) + " HELP.");
     }
 
-    /** The caller's own connection only, because the addresses of others are nobody's business. */
+    /**
+     * Formats the line for {@code CLIENT INFO} and {@code CLIENT LIST}. Both describe only the caller's own connection,
+     * so that other clients' addresses stay private.
+     */
     private static String description(RedisSession session, RedisReply reply) {
         RedisClientState client = session.client();
         return String.format(

@@ -1,6 +1,6 @@
 package io.blockdb.server.redis;
 
-/** A command is refused. The message is the text of the error reply, which begins with a code such as {@code ERR}. */
+/** Rejects a Redis command. The message is the complete error reply, which begins with a code such as {@code ERR}. */
 final class CommandException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -8,41 +8,44 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the tasks of one connection one after another, in order, so that they need no locks.
+ * A serial executor for one Redis connection. It runs the connection's tasks one at a time and in order, so they need
+ * no locks.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class ConnectionExecutor implements Executor {
     private static final Logger LOG = LoggerFactory.getLogger(ConnectionExecutor.class);
 
     private final Executor threads;
-    private final Runnable broken;
+    private final Runnable onFailure;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
-    /** Tasks that have not ended. */
-    private final AtomicInteger open = new AtomicInteger();
+    /** The number of tasks that are queued or running. */
+    private final AtomicInteger pendingTasks = new AtomicInteger();
 
     /**
-     * @param threads provides a thread when no task is running
-     * @param broken is called if a task fails
+     * Creates an idle executor.
+     *
+     * @param threads provides a thread when a task arrives and none is running
+     * @param onFailure runs if a task throws
      */
-    ConnectionExecutor(Executor threads, Runnable broken) {
+    ConnectionExecutor(Executor threads, Runnable onFailure) {
         this.threads = threads;
-        this.broken = broken;
+        this.onFailure = onFailure;
     }
 
     @Override
     public void execute(Runnable task) {
         tasks.add(task);
-        if (open.getAndIncrement() == 0) {
+        if (pendingTasks.getAndIncrement() == 0) {
             threads.execute(this::run);
         }
     }
 
-    /** Runs a task on this thread, unless another one is running tasks. */
+    /** Runs a task in the calling thread. If a task is already running, the new one is queued behind it instead. */
     void executeHere(Runnable task) {
         tasks.add(task);
-        if (open.getAndIncrement() == 0) {
+        if (pendingTasks.getAndIncrement() == 0) {
             run();
         }
     }
@@ -56,8 +59,8 @@ final class ConnectionExecutor implements Executor {
                 }
             } catch (RuntimeException | Error e) {
                 LOG.error("The connection of a Redis client is closed because of an error", e);
-                broken.run();
+                onFailure.run();
             }
-        } while (open.decrementAndGet() > 0);
+        } while (pendingTasks.decrementAndGet() > 0);
     }
 }

@@ -4,7 +4,10 @@ import io.blockdb.db.Revision;
 import java.io.IOException;
 import java.util.List;
 
-/** The commands that read and change when a key expires. Each change is a revision of the key with the same value. */
+/**
+ * The Redis commands that read and change a key's expiry time. A change writes a new revision of the key with the same
+ * value.
+ */
 final class ExpiryCommands {
     private static final long ABSENT = -2;
     private static final long NEVER = -1;
@@ -70,7 +73,10 @@ final class ExpiryCommands {
         reply.integer(1);
     }
 
-    /** When {@code EXPIRE} changes a key. */
+    /**
+     * The options {@code NX}, {@code XX}, {@code GT} and {@code LT}, which make {@code EXPIRE} depend on the key's
+     * current expiry time.
+     */
     private record Condition(boolean ifNever, boolean ifExpiring, boolean ifLater, boolean ifEarlier) {
         static Condition parse(RedisRequest request) {
             boolean nx = false;

@@ -6,19 +6,22 @@ import java.util.BitSet;
 import java.util.function.IntConsumer;
 
 /**
- * A pattern of Redis: {@code *} is any text, {@code ?} any character, {@code [a-c]} one of some and {@code [^a]} one of
- * the others. A backslash takes the next character as it is.
+ * A compiled Redis glob pattern, which matches bytes. {@code *} matches any sequence, {@code ?} any one byte,
+ * {@code [a-c]} one byte of a class, and {@code [^a]} one byte outside it. A backslash escapes the next character.
  *
  * <p>Threading: immutable.
  */
 final class Glob {
-    /** A pattern can be as long as any key. */
+    /** The maximum length of a pattern in bytes, which is enough for the longest key. */
     private static final int LENGTH_MAX = 64 << 10;
 
-    /** Matching reports its progress after this many steps. */
+    /** The number of matching steps between two calls of the progress callback. */
     private static final int STEPS_REPORTED = 4_096;
 
-    /** Elements below this are characters. Those from it on are numbers of {@link #classes}. */
+    /**
+     * The element value of the first character class. Values from 0 to 255 are literal bytes, and
+     * {@code FIRST_CLASS + n} is class {@code n} of {@link #classes}.
+     */
     private static final int FIRST_CLASS = 256;
 
     private static final int ANY = -1;
@@ -26,10 +29,14 @@ final class Glob {
 
     private final int[] elements;
 
-    /** For each class, one bit for each character. */
+    /** The members of all character classes, as 256 consecutive bits per class. */
     private final BitSet classes = new BitSet(0);
 
-    /** @throws CommandException if the pattern is too long */
+    /**
+     * Compiles a pattern.
+     *
+     * @throws CommandException if the pattern is too long
+     */
     Glob(byte[] pattern) {
         if (pattern.length > LENGTH_MAX) {
             throw new CommandException(
@@ -53,7 +60,10 @@ final class Glob {
         this.elements = Arrays.copyOf(found, count);
     }
 
-    /** Sets the bits of a class from {@code bit} on. Returns the index of its closing bracket. */
+    /**
+     * Parses the character class whose content begins at {@code from}, and stores it in {@link #classes} at offset
+     * {@code bit}. Returns the index of the closing bracket, or the pattern's length if there is none.
+     */
     private int addClass(byte[] pattern, int from, int bit) {
         boolean not = from < pattern.length && pattern[from] == '^';
         int p = not ? from + 1 : from;
@@ -75,12 +85,12 @@ final class Glob {
         return p;
     }
 
-    /** The bytes of memory that its elements take. */
+    /** Returns the approximate memory of the compiled pattern, in bytes. */
     int memory() {
         return Integer.BYTES * elements.length + classes.size() / Byte.SIZE;
     }
 
-    /** The text with which everything that matches begins. */
+    /** Returns the pattern's literal prefix, with which every match begins. */
     byte[] prefix() {
         ByteArrayOutputStream prefix = new ByteArrayOutputStream();
         for (int p = 0; p < elements.length && elements[p] >= 0 && elements[p] < FIRST_CLASS; p++) {
@@ -90,17 +100,19 @@ final class Glob {
     }
 
     /**
-     * Whether a text matches. That takes at most the length of the text times the shorter of both lengths.
+     * Returns whether the whole text matches. The matcher backtracks only to the last star, so it takes O(n * min(n,
+     * m)) steps for n bytes of text and m pattern elements.
      *
-     * @param steps receives the number of further steps, regularly and at the end. An exception ends the matching
+     * @param steps receives the number of steps since its last call, periodically and at the end. It can throw to abort
+     *     the match
      */
     boolean matches(byte[] text, IntConsumer steps) {
         int p = 0;
         int t = 0;
         int star = -1;
         int resume = 0;
-        int made = 1;
-        // After a star at the end, any rest of the text matches.
+        int unreportedSteps = 1;
+        // Stop early at a trailing star, which matches the remaining text.
         while (t < text.length && star < elements.length) {
             if (p < elements.length && elements[p] == STAR) {
                 star = ++p;
@@ -114,12 +126,12 @@ final class Glob {
             } else {
                 break;
             }
-            if (++made == STEPS_REPORTED) {
-                steps.accept(made);
-                made = 0;
+            if (++unreportedSteps == STEPS_REPORTED) {
+                steps.accept(unreportedSteps);
+                unreportedSteps = 0;
             }
         }
-        steps.accept(made);
+        steps.accept(unreportedSteps);
         return star == elements.length
                 || (t == text.length && (p == elements.length || (p == elements.length - 1 && elements[p] == STAR)));
     }

@@ -26,16 +26,19 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The command {@code INFO}.
+ * Implements the Redis command {@code INFO}.
  *
- * @param version the server's version
- * @param port the port for Redis
- * @param connectionsMax how many clients may be connected
- * @param connected how many clients are connected
- * @param accepted how many have connected so far
+ * @param version the BlockDB version
+ * @param port the port of the Redis protocol
+ * @param connectionsMax the maximum number of connections
+ * @param connected supplies the number of open connections
+ * @param accepted supplies the number of connections accepted since startup
  */
 record InfoCommand(String version, int port, int connectionsMax, IntSupplier connected, LongSupplier accepted) {
-    /** Libraries ask when they connect, and exporters every few seconds. So larger databases are not counted. */
+    /**
+     * The most keys that are counted in one database; beyond that, the figures are estimated. {@code INFO} must stay
+     * cheap, because client libraries send it on connecting, and metrics exporters every few seconds.
+     */
     private static final int COUNTED_MAX = 100_000;
 
     void run(RedisSession session, RedisRequest request, RedisReply reply) throws IOException {
@@ -111,19 +114,22 @@ record InfoCommand(String version, int port, int connectionsMax, IntSupplier con
                         i -> Stream.of(section, "all", "default", "everything").anyMatch(name -> request.is(i, name)));
     }
 
-    /** The databases that the client may read. The other sections are needed most when these cannot be read. */
+    /**
+     * Formats the Keyspace section, for the databases that the client may read. A failure becomes a comment line,
+     * because the other sections are needed most when the data cannot be read.
+     */
     private static String keyspace(RedisSession session) {
         StringBuilder text = new StringBuilder();
         try {
             GuardedStore store = session.client().store();
-            StoreSnapshot moment = Task.await(store.read(ReadPoint.NOW.consistency(Consistency.EVENTUAL, 0)));
+            StoreSnapshot snapshot = Task.await(store.read(ReadPoint.NOW.consistency(Consistency.EVENTUAL, 0)));
             long nowMicros = session.services().node().clock().millis() * 1_000;
-            List<StoreSnapshot.Table> tables = moment.tables(true);
+            List<StoreSnapshot.Table> tables = snapshot.tables(true);
             for (int number = 0; number < RedisTables.COUNT; number++) {
                 for (StoreSnapshot.Table table : tables) {
                     TableSize size = table.size();
                     if (size != null && table.info().name().equals(RedisTables.of(number))) {
-                        text.append(database(number, moment, size, nowMicros));
+                        text.append(database(number, snapshot, size, nowMicros));
                     }
                 }
             }
@@ -135,12 +141,12 @@ record InfoCommand(String version, int port, int connectionsMax, IntSupplier con
         return text.toString();
     }
 
-    private static String database(int number, StoreSnapshot moment, TableSize size, long nowMicros)
+    private static String database(int number, StoreSnapshot snapshot, TableSize size, long nowMicros)
             throws IOException {
         long keys = 0;
         long expiring = 0;
         double millisLeft = 0;
-        try (ScanCursor each = moment.scan(StoreScan.of(RedisTables.of(number), KeyRange.all(), EntryDetail.KEY))) {
+        try (ScanCursor each = snapshot.scan(StoreScan.of(RedisTables.of(number), KeyRange.all(), EntryDetail.KEY))) {
             while (keys <= COUNTED_MAX && each.next()) {
                 keys++;
                 if (each.expiresAt() != 0) {

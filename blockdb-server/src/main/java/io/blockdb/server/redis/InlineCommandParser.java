@@ -5,24 +5,24 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A command that somebody types, for example with {@code nc}: words with spaces between them. A word in quotes may have
- * spaces, and in double quotes also escapes such as {@code \n} and {@code \x0a}.
+ * Parses a Redis inline command: a line of words separated by whitespace, as typed into {@code nc}. A quoted word may
+ * contain spaces. Double quotes also allow escapes such as {@code \n} and {@code \x0a}.
  */
 final class InlineCommandParser {
     private final byte[] source;
     private final int end;
-    private int at;
+    private int position;
 
     private InlineCommandParser(byte[] source, int from, int end) {
         this.source = source;
-        this.at = from;
+        this.position = from;
         this.end = end;
     }
 
     /**
-     * The words of a line.
+     * Splits the bytes from {@code from} to {@code end} (exclusive) into words.
      *
-     * @throws ProtocolException if a quote is not closed, or text follows it without a space
+     * @throws ProtocolException if a quote is not closed, or if text directly follows a closing quote
      */
     static byte[][] split(byte[] source, int from, int end) throws ProtocolException {
         return new InlineCommandParser(source, from, end).words();
@@ -31,10 +31,10 @@ final class InlineCommandParser {
     private byte[][] words() throws ProtocolException {
         List<byte[]> words = new ArrayList<>();
         while (true) {
-            while (at < end && isSpace(source[at])) {
-                at++;
+            while (position < end && isSpace(source[position])) {
+                position++;
             }
-            if (at == end) {
+            if (position == end) {
                 return words.toArray(new byte[0][]);
             }
             words.add(word());
@@ -47,11 +47,11 @@ final class InlineCommandParser {
 
     private byte[] word() throws ProtocolException {
         ByteArrayOutputStream word = new ByteArrayOutputStream();
-        while (at < end && !isSpace(source[at])) {
-            byte next = source[at++];
+        while (position < end && !isSpace(source[position])) {
+            byte next = source[position++];
             if (next == '"' || next == '\'') {
                 quoted(next, word);
-                if (at < end && !isSpace(source[at])) {
+                if (position < end && !isSpace(source[position])) {
                     throw unbalanced();
                 }
                 return word.toByteArray();
@@ -62,15 +62,15 @@ final class InlineCommandParser {
     }
 
     private void quoted(byte quote, ByteArrayOutputStream word) throws ProtocolException {
-        while (at < end) {
-            byte next = source[at++];
+        while (position < end) {
+            byte next = source[position++];
             if (next == quote) {
                 return;
             }
-            if (next == '\\' && at < end && quote == '"') {
+            if (next == '\\' && position < end && quote == '"') {
                 word.write(escaped());
-            } else if (next == '\\' && at < end && source[at] == '\'') {
-                word.write(source[at++]);
+            } else if (next == '\\' && position < end && source[position] == '\'') {
+                word.write(source[position++]);
             } else {
                 word.write(next);
             }
@@ -79,12 +79,12 @@ final class InlineCommandParser {
     }
 
     private int escaped() {
-        byte next = source[at++];
-        if (next == 'x' && at + 1 < end) {
-            int high = Character.digit(source[at], 16);
-            int low = Character.digit(source[at + 1], 16);
+        byte next = source[position++];
+        if (next == 'x' && position + 1 < end) {
+            int high = Character.digit(source[position], 16);
+            int low = Character.digit(source[position + 1], 16);
             if (high >= 0 && low >= 0) {
-                at += 2;
+                position += 2;
                 return high << 4 | low;
             }
         }

@@ -20,24 +20,31 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.function.IntConsumer;
 
-/** The commands about keys as such. */
+/**
+ * The generic Redis commands on keys, such as {@code DEL}, {@code RENAME} and {@code SCAN}, and
+ * {@code BLOCKDB.HISTORY}.
+ */
 final class KeyCommands {
-    private static final int SCANNED = 10;
+    private static final int DEFAULT_SCAN_COUNT = 10;
 
     /**
-     * A cursor of {@code SCAN} is the sequence of the last key's entry, with its shard above this many bits. So it
-     * stays below 2^53, and clients in JavaScript can hold it in a number.
+     * The low bits of a {@code SCAN} cursor, which hold the sequence number of the last visited key's entry. The bits
+     * above hold its shard. Cursors stay below 2^53, so JavaScript clients can store them as numbers.
      */
     private static final int SEQUENCE_BITS = 47;
 
     private static final String INVALID_CURSOR = "ERR invalid cursor";
 
-    /** A page of a history ends after this many bytes of values. */
+    /** The bytes of values after which a {@code BLOCKDB.HISTORY} reply ends. */
     private static final int HISTORY_BYTES_MAX = 1 << 20;
 
     private final int pageEntriesMax;
 
-    /** @param pageEntriesMax most keys that {@code SCAN} visits at once, and most revisions on a page of a history */
+    /**
+     * Creates the key commands.
+     *
+     * @param pageEntriesMax the most keys that one {@code SCAN} visits, and the most revisions in one history reply
+     */
     KeyCommands(int pageEntriesMax) {
         this.pageEntriesMax = pageEntriesMax;
     }
@@ -68,7 +75,7 @@ final class KeyCommands {
                         .keysTo(1, 1));
     }
 
-    /** Deletes the keys of a request, and returns how many there were. */
+    /** Deletes the keys that the request names, and returns how many of them existed. */
     static int delete(Keyspace keys, RedisRequest request) throws IOException {
         int deleted = 0;
         for (byte[] key : request.from(1)) {
@@ -78,11 +85,11 @@ final class KeyCommands {
     }
 
     private static void exists(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
-        int there = 0;
+        int existing = 0;
         for (byte[] key : request.from(1)) {
-            there += keys.find(key) != null ? 1 : 0;
+            existing += keys.find(key) != null ? 1 : 0;
         }
-        reply.integer(there);
+        reply.integer(existing);
     }
 
     private static RedisCommand.Data rename(boolean replaces) {
@@ -111,7 +118,10 @@ final class KeyCommands {
         return copies;
     }
 
-    /** The table that a {@code COPY} writes to, if its words are valid. */
+    /**
+     * Returns the table that a {@code COPY} request writes to: that of its {@code DB} option, or {@code selected} if it
+     * has no valid one.
+     */
     static TableName target(RedisRequest copy, TableName selected) {
         TableName target = selected;
         for (int i = 3; i + 1 < copy.size(); i++) {
@@ -142,13 +152,13 @@ final class KeyCommands {
 
     private static void keys(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
         Glob pattern = new Glob(request.at(1));
-        IntConsumer goingOn = steps -> keys.terms().deadline().run();
+        IntConsumer checkDeadline = steps -> keys.terms().deadline().run();
         int begin = reply.size();
         int count = 0;
         try (ScanCursor each = keys.keys(KeyRange.prefix(pattern.prefix()), StoreScan.MANY)) {
             while (each.next()) {
                 byte[] key = each.key();
-                if (pattern.matches(key, goingOn)) {
+                if (pattern.matches(key, checkDeadline)) {
                     reply.bulk(key);
                     count++;
                 }
@@ -173,7 +183,7 @@ final class KeyCommands {
     private void scan(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
         long cursor = RedisRequest.number(request.at(1), INVALID_CURSOR);
         byte[] match = {'*'};
-        long wanted = SCANNED;
+        long pageSize = DEFAULT_SCAN_COUNT;
         boolean strings = true;
         for (int i = 2; i < request.size(); i += 2) {
             if (i + 1 == request.size()) {
@@ -182,14 +192,14 @@ final class KeyCommands {
             if (request.is(i, "MATCH")) {
                 match = request.at(i + 1);
             } else if (request.is(i, "COUNT")) {
-                wanted = Math.min(request.number(i + 1), pageEntriesMax);
+                pageSize = Math.min(request.number(i + 1), pageEntriesMax);
             } else if (request.is(i, "TYPE")) {
                 strings = request.is(i + 1, "string");
             } else {
                 throw CommandException.syntax();
             }
         }
-        if (wanted < 1) {
+        if (pageSize < 1) {
             throw CommandException.syntax();
         }
         Glob pattern = new Glob(match);
@@ -201,14 +211,14 @@ final class KeyCommands {
         int begin = reply.size();
         int count = 0;
         long next = 0;
-        try (ScanCursor each = keys.keys(range, (int) wanted)) {
+        try (ScanCursor each = keys.keys(range, (int) pageSize)) {
             for (int visited = 1; next == 0 && each.next(); visited++) {
                 byte[] key = each.key();
                 if (pattern.matches(key, steps -> keys.terms().deadline().run()) && strings) {
                     reply.bulk(key);
                     count++;
                 }
-                if (visited >= wanted && each.sequence() >= 0) {
+                if (visited >= pageSize && each.sequence() >= 0) {
                     next = (long) store.shardOf(keys.table(), key) << SEQUENCE_BITS | each.sequence();
                 }
             }
@@ -218,7 +228,10 @@ final class KeyCommands {
         reply.insert(begin, () -> reply.array(2).bulk(position).array(found));
     }
 
-    /** The smallest key behind the one at which a scan has ended. The ledger knows that key for good. */
+    /**
+     * Decodes a {@code SCAN} cursor, and returns the smallest key after the last visited one. The ledger keeps every
+     * entry's key, so cursors never expire.
+     */
     private static byte[] keyAfter(long cursor, TableName table, HostedStore store) throws IOException {
         long sequence = cursor & ((1L << SEQUENCE_BITS) - 1);
         byte[] last = cursor < 0 ? null : store.keyAt(table, (int) (cursor >> SEQUENCE_BITS), sequence);
@@ -245,8 +258,8 @@ final class KeyCommands {
         try (MemoryBudget.Account memory = session.services().memory().forRequest()) {
             ReadPoint now = ReadPoint.NOW.announcing(
                     length -> memory.take((long) RedisCommandRunner.VALUE_COPIES * length, "this history"));
-            StoreSnapshot moment = Task.await(session.client().store().read(now.only(table, key)));
-            write(moment.history(table, key, from, (int) count, HISTORY_BYTES_MAX), reply);
+            StoreSnapshot snapshot = Task.await(session.client().store().read(now.only(table, key)));
+            write(snapshot.history(table, key, from, (int) count, HISTORY_BYTES_MAX), reply);
         }
     }
 

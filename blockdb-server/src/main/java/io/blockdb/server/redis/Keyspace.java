@@ -23,22 +23,23 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys as commands see and change them. It keeps only the last change of each key, until {@link #flush} hands the
- * changes to a transaction. So many changes of one key take the memory of one.
+ * The view of the data on which Redis commands operate: a snapshot or transaction, overlaid with a write buffer. The
+ * buffer keeps only the last change to each key until {@link #flush} passes the changes to a transaction, so repeated
+ * changes to a key need no extra memory.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: used by one thread at a time.
  */
 final class Keyspace {
     private static final long MICROS_PER_MILLI = 1_000;
 
-    /** The latest time that the ledger can hold, in milliseconds since the Unix epoch. */
+    /** The latest expiry time that the ledger can store, in milliseconds since the Unix epoch. */
     private static final long MILLIS_MAX = EntryLeaf.NUMBER_MAX / MICROS_PER_MILLI;
 
-    /** How many keys are read between two looks at the clock. */
-    private static final int READS_BETWEEN = 32;
+    /** The number of key reads between two checks of the deadline. */
+    private static final int READS_PER_DEADLINE_CHECK = 32;
 
-    private final CommandContext terms;
-    private final @Nullable StoreSnapshot moment;
+    private final CommandContext context;
+    private final @Nullable StoreSnapshot snapshot;
     private final @Nullable Tx transaction;
     private final Map<RedisKey, Revision> changes = new LinkedHashMap<>();
     private TableName table = RedisTables.of(0);
@@ -46,29 +47,29 @@ final class Keyspace {
     private int reads;
 
     /**
-     * What holds for one command or transaction. Times are in milliseconds since the Unix epoch.
+     * The context in which one command or transaction runs. Times are in milliseconds since the Unix epoch.
      *
-     * @param received when it was run for the first time, from which lifetimes count
-     * @param now when it is run, which is later if it met a conflict
-     * @param valueMax the most bytes of a value
-     * @param deadline ends it
-     * @param memory counts what a transaction keeps for it
+     * @param received the time of the first attempt, from which relative expiry times count
+     * @param now the time of the current attempt, which is later after waiting for a lock or retrying a conflict
+     * @param valueMax the maximum size of a value, in bytes
+     * @param deadline throws once the request timeout has passed
+     * @param memory is charged for the keys and values that the transaction holds
      */
     record CommandContext(
             long received, long now, int valueMax, Deadline deadline, MemoryBudget.Account memory, HostedStore store) {}
 
-    /** Reads from a moment or in a transaction. Without both, it only collects puts. */
-    Keyspace(CommandContext terms, @Nullable StoreSnapshot moment, @Nullable Tx transaction) {
-        this.terms = terms;
-        this.moment = moment;
+    /** Creates a view that reads from the snapshot or the transaction. If both are null, it can only buffer puts. */
+    Keyspace(CommandContext context, @Nullable StoreSnapshot snapshot, @Nullable Tx transaction) {
+        this.context = context;
+        this.snapshot = snapshot;
         this.transaction = transaction;
     }
 
     CommandContext terms() {
-        return terms;
+        return context;
     }
 
-    /** The table of the keys that are named. */
+    /** Returns the table to which key arguments currently refer. */
     TableName table() {
         return table;
     }
@@ -77,17 +78,20 @@ final class Keyspace {
         this.table = other;
     }
 
-    /** The changes since the last {@link #flush}, in order. One without a value is a delete. */
+    /**
+     * Returns the last change to each key since the last {@link #flush}, in the order in which the keys were first
+     * changed. A revision without a value is a delete.
+     */
     Map<RedisKey, Revision> changes() {
         return changes;
     }
 
-    /** The bytes of their keys and values. */
+    /** Returns the total size of the keys and values in the write buffer, in bytes. */
     long changedBytes() {
         return changedBytes;
     }
 
-    /** The newest revision of a key; null if it is absent. */
+    /** Returns a key's latest revision, including buffered changes, or null if the key is absent. */
     @Nullable
     Revision find(byte[] key) throws IOException {
         if (!RedisKey.isPossible(key.length)) {
@@ -97,22 +101,23 @@ final class Keyspace {
         if (changed != null) {
             return changed.value() == null ? null : changed;
         }
-        if (++reads % READS_BETWEEN == 0) {
-            terms.deadline().run();
+        if (++reads % READS_PER_DEADLINE_CHECK == 0) {
+            context.deadline().run();
         }
         Entry entry;
         if (transaction == null) {
-            entry = Objects.requireNonNull(moment).get(table, key, EntryDetail.VALUE);
+            entry = Objects.requireNonNull(snapshot).get(table, key, EntryDetail.VALUE);
         } else {
-            terms.memory().take(key.length + RedisKey.OVERHEAD, "this transaction");
+            context.memory().take(key.length + RedisKey.OVERHEAD, "this transaction");
             entry = transaction.get(table, key, EntryDetail.VALUE);
         }
         return entry == null ? null : entry.revision();
     }
 
     /**
-     * What {@code WATCH} remembers of a key: the sequence of its last change, which may be an erasure. For an absent
-     * key it is negative: the complement of the lowest sequence that a later entry can have.
+     * Returns the version that {@code WATCH} records for a key. For an existing key, it is the sequence number of the
+     * last write or erasure. For an absent key it is negative: the bitwise complement of the lowest sequence number
+     * that a later entry can have.
      */
     long version(byte[] key) throws IOException {
         Revision newest = find(key);
@@ -120,14 +125,16 @@ final class Keyspace {
             return lastChange(newest);
         }
         return ~(RedisKey.isPossible(key.length)
-                ? Objects.requireNonNull(moment).nextSequence(table, key)
+                ? Objects.requireNonNull(snapshot).nextSequence(table, key)
                 : 0);
     }
 
     /**
-     * Whether a key still has its {@link #version}. An absent key may have been created and deleted meanwhile.
+     * Returns whether a key is unchanged since {@link #version} was taken. For an absent key it searches the history,
+     * because the key may have been created and deleted in between.
      *
-     * @param present gives a moment that has all that this has read
+     * @param present opens a snapshot that is at least as recent as the transaction's reads. Not used outside a
+     *     transaction
      */
     boolean hasVersion(byte[] key, long version, Task<StoreSnapshot> present) throws IOException {
         Revision newest = find(key);
@@ -137,7 +144,7 @@ final class Keyspace {
         if (version >= 0 || !RedisKey.isPossible(key.length)) {
             return version < 0;
         }
-        StoreSnapshot read = moment != null ? moment : present.run();
+        StoreSnapshot read = snapshot != null ? snapshot : present.run();
         return read.history(table, key, ~version, 1, 0).revisions().isEmpty();
     }
 
@@ -146,13 +153,14 @@ final class Keyspace {
     }
 
     /**
-     * The keys of a range, in the order of their bytes. The caller closes them.
+     * Opens a cursor over the keys of a range, in byte order. In a transaction, it flushes the write buffer first. The
+     * caller closes the cursor.
      *
-     * @param expected about how many will be read
+     * @param expected an estimate of how many keys will be read
      */
     ScanCursor keys(KeyRange range, int expected) throws IOException {
         if (transaction == null) {
-            return Objects.requireNonNull(moment)
+            return Objects.requireNonNull(snapshot)
                     .scan(new StoreScan(table, range, EntryDetail.KEY, false, false, expected));
         }
         flush(transaction);
@@ -160,15 +168,18 @@ final class Keyspace {
     }
 
     /**
-     * The value of a key; null if it is absent.
+     * Returns a key's value, or null if the key is absent.
      *
-     * @throws CommandException if it was erased
+     * @throws CommandException if the value was erased
      */
     byte @Nullable [] get(byte[] key) throws IOException {
         return value(find(key));
     }
 
-    /** The value of a revision; null if there is none. */
+    /**
+     * Returns a revision's value, or null if the revision is null. Throws a {@link CommandException} if the value was
+     * erased.
+     */
     static byte @Nullable [] value(@Nullable Revision revision) {
         if (revision != null && revision.value() == null) {
             throw new CommandException(
@@ -177,32 +188,34 @@ final class Keyspace {
         return revision == null ? null : revision.value();
     }
 
-    /** When a revision expires, in milliseconds since the Unix epoch; -1 if never, or if there is none. */
+    /** Returns a revision's expiry time in milliseconds since the Unix epoch, or -1 if it never expires or is null. */
     static long expiryMillis(@Nullable Revision revision) {
         return revision == null || revision.expiresAt() == 0 ? -1 : revision.expiresAt() / MICROS_PER_MILLI;
     }
 
-    /** Fails if there cannot be such a key, or a value of such a length. */
+    /**
+     * Throws a {@link CommandException} if the key is empty or too long, or if {@code valueLength} exceeds the limit.
+     */
     void check(byte[] key, long valueLength) {
         if (!RedisKey.isPossible(key.length)) {
             throw new CommandException(
                     "ERR a key has 1 to " + EntryLeaf.KEY_LENGTH_MAX + " bytes, this one has " + key.length);
         }
-        if (valueLength > terms.valueMax()) {
-            throw new CommandException("ERR a value has at most " + terms.valueMax()
+        if (valueLength > context.valueMax()) {
+            throw new CommandException("ERR a value has at most " + context.valueMax()
                     + " bytes (limits.value_size), this one has " + valueLength);
         }
     }
 
     /**
-     * Puts a key.
+     * Buffers a put, or a delete if the expiry time has already passed.
      *
-     * @param expiryMillis when it expires, in milliseconds since the Unix epoch; -1 if never. A time that the ledger
-     *     cannot hold becomes the latest that it can
+     * @param expiryMillis the expiry time in milliseconds since the Unix epoch, or -1 for never. It is capped at the
+     *     latest time that the ledger can store
      */
     void put(byte[] key, byte[] value, long expiryMillis) throws IOException {
         check(key, value.length);
-        if (expiryMillis >= 0 && expiryMillis <= terms.now()) {
+        if (expiryMillis >= 0 && expiryMillis <= context.now()) {
             delete(key);
         } else {
             long expiresAt = Math.max(0, Math.min(expiryMillis, MILLIS_MAX)) * MICROS_PER_MILLI;
@@ -210,13 +223,13 @@ final class Keyspace {
         }
     }
 
-    /** Deletes a key. Returns whether there was one. */
+    /** Buffers a delete if the key exists, and returns whether it existed. */
     boolean delete(byte[] key) throws IOException {
-        boolean there = find(key) != null;
-        if (there) {
+        boolean exists = find(key) != null;
+        if (exists) {
             change(new Revision(table, key, -1, Revision.State.DELETED, null, 0, -1));
         }
-        return there;
+        return exists;
     }
 
     private void change(Revision revision) {
@@ -229,8 +242,8 @@ final class Keyspace {
                         "at most " + EntryLeaf.KEY_PLUS_VALUE_MAX
                                 + " bytes can be written together, and nothing was written: send less at once");
             }
-            terms.memory().give(before == null ? 0 : size(before) + RedisKey.OVERHEAD);
-            terms.memory().take(size(revision) + RedisKey.OVERHEAD, "this transaction");
+            context.memory().give(before == null ? 0 : size(before) + RedisKey.OVERHEAD);
+            context.memory().take(size(revision) + RedisKey.OVERHEAD, "this transaction");
         }
     }
 
@@ -239,7 +252,10 @@ final class Keyspace {
         return (revision == null ? 0 : revision.key().length) + (value == null ? 0L : value.length);
     }
 
-    /** Hands the changes to a transaction. It keeps each of them until it ends, so their memory stays counted. */
+    /**
+     * Passes the buffered changes to a transaction, and empties the buffer. Their memory stays charged, because the
+     * transaction holds them until it ends.
+     */
     void flush(Tx into) throws IOException {
         for (Revision change : changes.values()) {
             byte[] value = change.value();

@@ -15,12 +15,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transaction that a client prepares: the keys that it watches, and its commands since {@code MULTI}.
+ * The Redis transaction that one client is building: its watched keys, and the commands queued since {@code MULTI}.
  *
- * <p>Threading: as {@link RedisSession}.
+ * <p>Threading: not thread-safe. Used only by the connection's {@link RedisSession}.
  */
 final class MultiState {
-    /** They would change who runs the other commands, or replace the server. */
+    /**
+     * Commands that are not allowed in a transaction, because they would change the caller of the other commands, or
+     * replace the node that is served.
+     */
     private static final Set<String> FORBIDDEN = Set.of("auth", "hello", "clusterjoin");
 
     private final ServerConfig config;
@@ -28,15 +31,15 @@ final class MultiState {
     private final MemoryBudget.Account queueMemory;
     private Map<RedisKey, Long> watched = new HashMap<>(0);
 
-    /** Null: there was no {@code MULTI}. */
+    /** The commands queued since {@code MULTI}, or null if no {@code MULTI} is open. */
     private @Nullable List<RedisCall> queue;
 
-    /** The table of the next command. */
+    /** The table for the next queued command, which a queued {@code SELECT} changes. */
     private TableName table = RedisTables.of(0);
 
     private Author onBehalfOf = Author.NONE;
-    private long bytes;
-    private boolean broken;
+    private long queuedBytes;
+    private boolean dirty;
 
     MultiState(RedisServices services) {
         this.config = services.config();
@@ -48,7 +51,7 @@ final class MultiState {
         return queue != null;
     }
 
-    /** Whether the transaction that is queued or being run names an end user. */
+    /** Returns whether {@code BLOCKDB.ACTOR} has named an end user for the queued or running transaction. */
     boolean hasEndUser() {
         return onBehalfOf.hasEndUser();
     }
@@ -63,14 +66,17 @@ final class MultiState {
         }
         queue = new ArrayList<>();
         table = selected;
-        bytes = 0;
-        broken = false;
+        queuedBytes = 0;
+        dirty = false;
     }
 
-    /** Lets {@code EXEC} fail, because a command was refused. What was queued is not needed any more. */
+    /**
+     * Makes the next {@code EXEC} fail, because a command was rejected, and frees the queued commands. Does nothing
+     * outside {@code MULTI}.
+     */
     void markDirty() {
         if (isOpen()) {
-            broken = true;
+            dirty = true;
             queue = new ArrayList<>();
             queueMemory.close();
         }
@@ -82,12 +88,12 @@ final class MultiState {
         if (FORBIDDEN.contains(name) || ServerCommands.isRefused(name)) {
             throw new CommandException("ERR Command not allowed inside a transaction");
         }
-        if (broken) {
+        if (dirty) {
             return;
         }
-        bytes += call.request().bytes();
+        queuedBytes += call.request().bytes();
         if (calls.size() >= config.get(LimitSettings.BATCH_OPERATIONS)
-                || bytes > config.get(LimitSettings.BATCH_SIZE)) {
+                || queuedBytes > config.get(LimitSettings.BATCH_SIZE)) {
             throw new CommandException("ERR a transaction has at most " + config.get(LimitSettings.BATCH_OPERATIONS)
                     + " commands and " + config.get(LimitSettings.BATCH_SIZE) + " bytes (limits.batch_size)");
         }
@@ -96,13 +102,16 @@ final class MultiState {
             table = RedisTables.named(call.request(), 1, table);
         }
         if (call.is("blockdb.actor")) {
-            name(call.request());
+            setEndUser(call.request());
         }
         calls.add(call);
     }
 
-    /** A bad name fails while it is queued, so that the transaction does not write without it. */
-    private void name(RedisRequest request) {
+    /**
+     * Takes the end user from a {@code BLOCKDB.ACTOR} command. It is validated while being queued, so that an invalid
+     * one aborts the transaction instead of letting it write without an end user.
+     */
+    private void setEndUser(RedisRequest request) {
         if (request.size() > 3) {
             throw RedisCommand.wrongNumber(request.name());
         }
@@ -112,7 +121,10 @@ final class MultiState {
         onBehalfOf = Author.onBehalfOf(request.text(1), request.size() == 3 ? request.text(2) : null);
     }
 
-    /** Lets the next {@code EXEC} do nothing if one of the keys of a request has another revision then. */
+    /**
+     * Records the current versions of the keys in a {@code WATCH} request. The next {@code EXEC} does nothing if any of
+     * them has changed.
+     */
     void watch(Keyspace keys, RedisRequest request) throws IOException {
         Map<RedisKey, Long> added = new HashMap<>();
         long size = 0;
@@ -136,17 +148,20 @@ final class MultiState {
         watchedMemory.close();
     }
 
-    /** Ends the queueing, and returns what is to be run. Its memory stays counted until {@link #discard}. */
+    /**
+     * Ends {@code MULTI}, and returns the commands for {@code EXEC}. Throws if a command was rejected while being
+     * queued. The commands' memory stays charged until {@link #discard}.
+     */
     AtomicCommands close() {
         List<RedisCall> calls = Objects.requireNonNull(queue);
         queue = null;
-        if (broken) {
+        if (dirty) {
             throw new CommandException("EXECABORT Transaction discarded because of previous errors.");
         }
         return new AtomicCommands(calls, watched, new int[calls.size()], onBehalfOf);
     }
 
-    /** Forgets the commands and the watched keys. */
+    /** Discards the queued commands, the end user and the watched keys, and releases their memory. */
     void discard() {
         queue = null;
         onBehalfOf = Author.NONE;

@@ -7,13 +7,16 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consecutive reads of one client whose lines are not yet in the log of reads. A system call for each line would cost
- * more than the read. If the lines cannot be written, errors replace the replies.
+ * Buffers the read audit log lines of one client's consecutive reads, because a system call for each line would cost
+ * more than the read. The lines are written before the replies are sent. If that fails, errors replace the replies.
  *
- * <p>Threading: as {@link RedisSession}.
+ * <p>Threading: not thread-safe. Used only by the connection's {@link RedisSession}.
  */
 final class PipelinedReads {
-    /** Limits the collected lines, and the commands that add to them. The memory budget does not count the lines. */
+    /**
+     * The size above which buffered lines are written, and above which a request's lines are not buffered at all. It is
+     * small because the lines are not charged to the memory budget.
+     */
     private static final int BYTES_MAX = 4 << 10;
 
     private final ReadLog log;
@@ -22,12 +25,16 @@ final class PipelinedReads {
     private final Executor afterRound;
     private final StringBuilder lines = new StringBuilder();
 
-    /** Where the first reply begins that depends on the lines. */
-    private int begin;
+    /** The offset in the reply buffer of the first reply whose audit lines are still unwritten. */
+    private int firstReplyOffset;
 
-    private int replies;
+    private int replyCount;
 
-    /** @param afterRound runs a task when the selector has served the other clients that are ready */
+    /**
+     * Creates an empty buffer for one client.
+     *
+     * @param afterRound runs a task once the selector has served the other clients that are ready
+     */
     PipelinedReads(ReadLog log, RedisClientState client, RedisReply reply, Executor afterRound) {
         this.log = log;
         this.client = client;
@@ -35,7 +42,10 @@ final class PipelinedReads {
         this.afterRound = afterRound;
     }
 
-    /** Called before a command that changes nothing and has one reply. */
+    /**
+     * Prepares to buffer the audit lines of a read. Call it before running a read-only command that has exactly one
+     * reply.
+     */
     void add(RedisRequest request) {
         if (request.memory() > BYTES_MAX) {
             flush();
@@ -43,14 +53,17 @@ final class PipelinedReads {
         }
         if (lines.isEmpty() || lines.length() > BYTES_MAX) {
             flush();
-            begin = reply.size();
-            replies = 0;
+            firstReplyOffset = reply.size();
+            replyCount = 0;
         }
-        replies++;
+        replyCount++;
         client.guard().deferReads(lines);
     }
 
-    /** Writes the lines now. Called before anything else is added to the reply. */
+    /**
+     * Writes the buffered lines now, and stops buffering. Must be called before anything other than a buffered read
+     * adds to the reply.
+     */
     void flush() {
         client.guard().deferReads(null);
         if (!lines.isEmpty()) {
@@ -58,7 +71,10 @@ final class PipelinedReads {
         }
     }
 
-    /** Writes the lines together with those of other clients. The future completes when the replies may be sent. */
+    /**
+     * Writes the buffered lines at the end of the selector's round, together with those of other clients. The future
+     * completes when the replies may be sent.
+     */
     CompletableFuture<?> settle() {
         if (lines.isEmpty()) {
             return RedisCommandRunner.DONE;
@@ -72,11 +88,11 @@ final class PipelinedReads {
         return written;
     }
 
-    private void finish(@Nullable StoreException refusal) {
-        if (refusal != null) {
-            reply.truncate(begin);
-            for (int i = 0; i < replies; i++) {
-                reply.error(client.explain("get", refusal));
+    private void finish(@Nullable StoreException failure) {
+        if (failure != null) {
+            reply.truncate(firstReplyOffset);
+            for (int i = 0; i < replyCount; i++) {
+                reply.error(client.explain("get", failure));
             }
         }
         lines.setLength(0);

@@ -14,18 +14,19 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes of one client that need not read before, such as a plain {@code SET}. Those that arrive together are committed
- * together, as few batches: a key is written only once in each, so that every value is in the history.
+ * Groups one client's pipelined blind writes, such as a plain {@code SET}, into as few batches as possible. A batch
+ * writes each key at most once, so that every value appears in the history.
  *
- * <p>The batches are under way at the same time, and reach the ledger in order. But nothing follows a batch that the
- * ledger may refuse, until it is answered. The commands of a refused batch can then be run one by one, and are still in
- * order. What was committed is never repeated.
+ * <p>Several batches can be in flight, and they reach the ledger in order. However, no batch is submitted after one
+ * that the ledger may reject, until that one has completed. The commands of a rejected batch can therefore be rerun one
+ * by one without being reordered. A committed write is never repeated.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: used by one thread at a time.
  */
 final class PipelinedWrites {
     /**
-     * A batch ends when it has this many keys or bytes. With one more command, it is still within the ledger's limits.
+     * A batch accepts no further command once it has this many keys, or {@link #BYTES_MAX} bytes. The command that
+     * crosses either limit still leaves it within the ledger's limits.
      */
     private static final int KEYS_MAX = 1_000;
 
@@ -41,18 +42,24 @@ final class PipelinedWrites {
     private final ConnectionExecutor executor;
     private final List<Group> groups = new ArrayList<>(1);
 
-    /** Where the replies of the groups begin. */
-    private int from;
+    /** The offset in the reply buffer at which the first group's replies begin. */
+    private int firstReplyOffset;
 
-    /** The commands of one batch. */
+    /** The commands that are committed as one batch. */
     private static final class Group {
         final Keyspace keys;
         final List<RedisCall> calls = new ArrayList<>(1);
 
-        /** Whether it may be refused or overtaken. */
+        /**
+         * Whether the batch may be rejected, or overtaken by a later one. That is the case with an expiry time, a
+         * constraint, a unique index or shards.
+         */
         boolean doubtful;
 
-        /** Completes with the failure, or with null; null until the batch is handed in. */
+        /**
+         * The outcome of the commit, which completes with the failure, or with null on success. The field is null until
+         * the batch is submitted.
+         */
         @Nullable
         CompletableFuture<@Nullable Throwable> ended;
 
@@ -92,10 +99,10 @@ final class PipelinedWrites {
     }
 
     /**
-     * Adds a command that only puts, and writes its reply in advance. Nothing may be sent before {@link #settle}. If
-     * this fails, nothing was added.
+     * Adds a blind write, and appends its reply in advance. The reply buffer must not be sent before {@link #settle}
+     * completes. If this method throws, the command was not added.
      *
-     * @return false if the command cannot be added before {@link #settle}, or must be run alone
+     * @return false if the command has to wait for {@link #settle}, or must run on its own
      */
     boolean add(RedisCall call) throws IOException {
         RedisRequest request = call.request();
@@ -105,13 +112,13 @@ final class PipelinedWrites {
             return false;
         }
         client.store().check(call.table(), true);
-        boolean ruled = !client.store().rule(call.table()).isEmpty();
-        // The reply must not run out of memory after the keys were changed.
+        boolean hasConstraint = !client.store().rule(call.table()).isEmpty();
+        // Reserve the reply's space first, so that writing it cannot fail after the puts are buffered.
         reply.reserve(RedisReply.OK_LENGTH);
         Group last = groups.isEmpty() ? null : groups.get(groups.size() - 1);
         Group group = last;
         if (group == null) {
-            from = reply.size();
+            firstReplyOffset = reply.size();
             group = new Group(new Keyspace(runner.terms(), null, null));
         } else if (!group.takes(call)) {
             if (group.doubtful) {
@@ -124,7 +131,7 @@ final class PipelinedWrites {
         group.calls.add(call);
         boolean expires = !call.is("mset") && request.size() > 3;
         group.doubtful |= expires
-                || ruled
+                || hasConstraint
                 || tables.hasUniqueIndex(call.table())
                 || client.store().waitsForMembers();
         if (group != last) {
@@ -133,7 +140,10 @@ final class PipelinedWrites {
         return true;
     }
 
-    /** With shards, a batch of several clients would need two-phase commit, which costs more than gathering saves. */
+    /**
+     * Submits the group's batch once, and returns its outcome. With shards, it is not merged with other clients'
+     * writes, because the merged batch would need two-phase commit, which costs more than merging saves.
+     */
     private CompletableFuture<?> submit(Group group) {
         if (group.ended == null) {
             GuardedStore store = client.store();
@@ -145,54 +155,60 @@ final class PipelinedWrites {
         return group.ended;
     }
 
-    /** Commits everything. The future completes when the replies say what has become of it, and never fails. */
+    /** Submits all remaining batches. The future completes once the replies reflect the outcomes, and never fails. */
     CompletableFuture<?> settle() {
         CompletableFuture<?>[] commits = new CompletableFuture<?>[groups.size()];
         Arrays.setAll(commits, i -> submit(groups.get(i)));
-        return CompletableFuture.allOf(commits).thenCompose(all -> answer());
+        return CompletableFuture.allOf(commits).thenCompose(all -> rewriteReplies());
     }
 
-    /** Replaces the replies if a batch has failed. */
-    private CompletableFuture<Boolean> answer() {
+    /**
+     * Rewrites the replies if any batch has failed. The commands of rejected batches are rerun one by one, unless a
+     * later batch may have been written.
+     */
+    private CompletableFuture<Boolean> rewriteReplies() {
         int lastWritten = -1;
         boolean failed = false;
         for (int i = 0; i < groups.size(); i++) {
             Throwable failure = groups.get(i).failure();
             failed |= failure != null;
-            lastWritten = failure != null && isRefusal(failure) ? lastWritten : i;
+            lastWritten = failure != null && isRejection(failure) ? lastWritten : i;
         }
-        CompletableFuture<Boolean> answered = CompletableFuture.completedFuture(true);
+        CompletableFuture<Boolean> replied = CompletableFuture.completedFuture(true);
         if (failed) {
-            reply.truncate(from);
+            reply.truncate(firstReplyOffset);
         }
         for (int i = 0; failed && i < groups.size(); i++) {
             Throwable failure = groups.get(i).failure();
-            boolean again = i > lastWritten;
+            boolean rerun = i > lastWritten;
             for (RedisCall call : groups.get(i).calls) {
-                answered = answered.thenComposeAsync(before -> answer(call, failure, again), executor);
+                replied = replied.thenComposeAsync(before -> rewriteReplies(call, failure, rerun), executor);
             }
         }
         groups.clear();
-        return answered;
+        return replied;
     }
 
-    /** Whether nothing was written, and the cause may be a single command, perhaps of another client. */
-    private static boolean isRefusal(Throwable failure) {
+    /**
+     * Returns whether the failure means that nothing was written, and may be caused by a single command, possibly
+     * another client's.
+     */
+    private static boolean isRejection(Throwable failure) {
         ErrorCode code = ErrorCode.of(failure);
         return Task.cause(failure) instanceof RefusedException
                 || code == ErrorCode.INVALID
                 || code == ErrorCode.FORBIDDEN;
     }
 
-    private CompletableFuture<Boolean> answer(RedisCall call, @Nullable Throwable failure, boolean again) {
+    private CompletableFuture<Boolean> rewriteReplies(RedisCall call, @Nullable Throwable failure, boolean rerun) {
         int begin = reply.size();
-        CompletableFuture<?> outcome = again
+        CompletableFuture<?> outcome = rerun
                 ? runner.run(call)
                 : failure == null ? Task.now(reply::ok) : CompletableFuture.failedFuture(failure);
-        return outcome.handle((done, refusal) -> {
-            if (refusal != null) {
+        return outcome.handle((done, error) -> {
+            if (error != null) {
                 reply.truncate(begin);
-                reply.error(client.explain(call.command().name(), refusal));
+                reply.error(client.explain(call.command().name(), error));
             }
             return true;
         });

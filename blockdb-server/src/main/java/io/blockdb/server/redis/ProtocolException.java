@@ -1,7 +1,8 @@
 package io.blockdb.server.redis;
 
 /**
- * What a client sends is not the Redis protocol, or exceeds a limit of it. The connection is closed after the reply.
+ * Signals that a client's input violates the Redis protocol or exceeds one of its limits. The message is sent as an
+ * error reply, and the connection is then closed.
  */
 final class ProtocolException extends Exception {
     private static final long serialVersionUID = 1L;

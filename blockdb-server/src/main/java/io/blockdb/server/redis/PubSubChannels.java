@@ -12,16 +12,19 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Passes messages on to the clients that have subscribed to their channel. Messages are not stored. Names of channels
- * have one character for each byte.
+ * The registry of Redis pub/sub subscriptions, which delivers each published message to its channel's subscribers.
+ * Messages are not stored. Channel names are decoded as ISO 8859-1, so each character is one byte.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class PubSubChannels {
-    /** All databases have the same channels. The rights for this table are those for messages. */
+    /**
+     * The table whose permissions govern pub/sub: write to publish, and read to subscribe. Channels are shared by all
+     * numbered databases.
+     */
     static final TableName TABLE = RedisTables.of(0);
 
-    /** So many steps of matching take about a millisecond. */
+    /** The number of pattern-matching steps that take about a millisecond. */
     private static final long QUICK_STEPS = 500_000;
 
     private final Map<String, Set<Subscriber>> channels = new ConcurrentHashMap<>();
@@ -43,7 +46,7 @@ final class PubSubChannels {
         });
     }
 
-    /** Called when a subscriber has one pattern more or less. */
+    /** Updates the registry after a subscriber has added a pattern ({@code difference} is 1) or removed one (-1). */
     void patternsChanged(Subscriber subscriber, int difference) {
         patterns.addAndGet(difference);
         if (subscriber.patterns().isEmpty()) {
@@ -53,7 +56,7 @@ final class PubSubChannels {
         }
     }
 
-    /** The channels that have subscribers. */
+    /** Returns the names of the channels that have subscribers, as a live view. */
     Set<String> names() {
         return channels.keySet();
     }
@@ -62,7 +65,7 @@ final class PubSubChannels {
         return channels.getOrDefault(channel, Set.of());
     }
 
-    /** The number of different patterns. */
+    /** Returns the number of distinct patterns among all subscribers. */
     long countPatterns() {
         return withPatterns.stream()
                 .flatMap(subscriber -> subscriber.patterns().stream())
@@ -70,12 +73,18 @@ final class PubSubChannels {
                 .count();
     }
 
-    /** Whether a message to a channel is certain to be matched with all patterns at once. */
+    /**
+     * Returns whether matching the channel against all patterns takes at most {@link #QUICK_STEPS} steps in the worst
+     * case, so that a publish can run inline.
+     */
     boolean isQuick(byte[] channel) {
         return patterns.get() <= QUICK_STEPS / ((channel.length + 2L) * (channel.length + 2L));
     }
 
-    /** Sends a message, and returns how many times it was sent. After the deadline, it is sent to nobody. */
+    /**
+     * Delivers a message to all matching subscriptions, and returns their number. If the deadline passes during
+     * matching, it throws and delivers nothing.
+     */
     int publish(byte[] channel, byte[] text, Deadline deadline) {
         List<Runnable> deliveries = new ArrayList<>();
         String name = new String(channel, ISO_8859_1);

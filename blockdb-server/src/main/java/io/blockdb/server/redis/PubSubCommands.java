@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The commands that send and receive messages. */
+/** The Redis pub/sub commands, such as {@code PUBLISH} and {@code SUBSCRIBE}. */
 final class PubSubCommands {
     private PubSubCommands() {}
 

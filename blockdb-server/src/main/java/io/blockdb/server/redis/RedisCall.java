@@ -6,12 +6,12 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * A command with its arguments, to be run on a table.
+ * One invocation of a Redis command: its definition, its arguments, and the table of the selected database.
  *
  * <p>Threading: immutable.
  */
 record RedisCall(RedisCommand command, RedisRequest request, TableName table) {
-    /** Runs a command that reads or changes keys. */
+    /** Runs a data command against {@code keys}, and appends its reply. */
     void run(Keyspace keys, RedisReply reply) throws IOException {
         keys.use(table);
         Objects.requireNonNull(command.data()).run(keys, request, reply);
@@ -25,12 +25,12 @@ record RedisCall(RedisCommand command, RedisRequest request, TableName table) {
         return command.kind() == RedisCommand.Kind.WRITE;
     }
 
-    /** The table that it writes to. */
+    /** Returns the table that the command writes to. Only for {@code COPY} can it differ from the selected table. */
     TableName target() {
         return is("copy") ? KeyCommands.target(request, table) : table;
     }
 
-    /** Visits the keys that it may write, in the order of its words. */
+    /** Visits the keys that the command may write, in argument order. */
     void written(Consumer<RedisKey> visitor) {
         TableName target = target();
         int last = command.lastKey() < 0 ? request.size() - 1 : command.lastKey();
@@ -39,7 +39,7 @@ record RedisCall(RedisCommand command, RedisRequest request, TableName table) {
         }
     }
 
-    /** Whether the call only puts keys and need not read anything before. */
+    /** Returns whether the command is a blind write: it only puts keys, and needs no prior read. */
     boolean isBlind() {
         return writes() && (is("set") ? SetOptions.isBlind(request) : is("mset") || is("setex") || is("psetex"));
     }

@@ -22,17 +22,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who a client is: its address, its names and its way to the data.
+ * The identity of one Redis client: its address, its labels, and the login through which it accesses data.
  *
- * <p>Threading: as {@link RedisSession}.
+ * <p>Threading: not thread-safe. Used only by the connection's {@link RedisSession}.
  */
 final class RedisClientState {
     private static final Logger LOG = LoggerFactory.getLogger(RedisClientState.class);
 
-    private static final int WRONG = 401;
+    private static final int UNAUTHORIZED = 401;
     private static final int FORBIDDEN = 403;
     private static final int LOCKED = 429;
-    private static final String NO_LOGIN = "NOAUTH Authentication required.";
+    private static final String NOAUTH_REPLY = "NOAUTH Authentication required.";
 
     private final RedisServices services;
     private final CallerAuthenticator authenticator;
@@ -45,14 +45,19 @@ final class RedisClientState {
     private Login login;
 
     /**
-     * @param credentials equal for clients that have the same rights now and later
-     * @param end when the credentials expire, in milliseconds since the Unix epoch
+     * The client's current authentication, and the guarded store that enforces its permissions.
+     *
+     * @param credentials a secret string that is equal only for clients whose permissions are the same now and later.
+     *     Empty for an anonymous client
+     * @param end when the credentials expire, in milliseconds since the Unix epoch, or {@link Long#MAX_VALUE} for never
      */
     private record Login(AccessGuard guard, GuardedStore store, String credentials, long end) {}
 
     /**
-     * @param address address and port of the client
-     * @param source only its address
+     * Creates the state of a newly connected, anonymous client.
+     *
+     * @param address the client's IP address and port
+     * @param source the client's IP address alone
      */
     RedisClientState(RedisServices services, long id, String address, String source) {
         this.services = services;
@@ -64,20 +69,23 @@ final class RedisClientState {
         this.login = anonymousLogin();
     }
 
-    /** Somebody who has not authenticated. Without authentication, that is anybody. */
+    /**
+     * Returns the login of a client without credentials. It has whatever access the settings give anonymous callers,
+     * which is full access if authentication is disabled.
+     */
     private Login anonymousLogin() {
-        RequestMetadata facts = facts("CONNECT", null);
+        RequestMetadata metadata = metadata("CONNECT", null);
         Caller caller;
         try {
-            caller = authenticator.admit(facts, true);
+            caller = authenticator.admit(metadata, true);
         } catch (UnauthorizedException | IOException e) {
             caller = Caller.NOBODY;
         }
-        AccessGuard guard = authenticator.guard(facts, caller, services.workers());
+        AccessGuard guard = authenticator.guard(metadata, caller, services.workers());
         return new Login(guard, guard.store(), "", Long.MAX_VALUE);
     }
 
-    private RequestMetadata facts(String command, @Nullable String authorization) {
+    private RequestMetadata metadata(String command, @Nullable String authorization) {
         return new RequestMetadata("redis-" + id, command, "redis", source, authorization);
     }
 
@@ -101,17 +109,20 @@ final class RedisClientState {
         return login.store();
     }
 
-    /** A secret text that is equal for clients that have authenticated in the same way. */
+    /**
+     * Returns a string that is equal for clients that authenticated with the same credentials. It contains the secret,
+     * so it must not be logged.
+     */
     String credentials() {
         return login.credentials();
     }
 
-    /** Whether the client may do more than authenticate. */
+    /** Returns whether the client may run commands other than those that need no login, such as {@code AUTH}. */
     boolean isAdmitted() {
         return guard().caller() != Caller.NOBODY;
     }
 
-    /** Fails unless {@link #isAdmitted}. */
+    /** Throws an authentication error unless {@link #isAdmitted} is true. */
     void requireLogin() {
         if (!isAdmitted()) {
             throw new StoreException(ErrorCode.UNAUTHORIZED, "authentication is required");
@@ -119,10 +130,11 @@ final class RedisClientState {
     }
 
     /**
-     * Authenticates with a name and a password, or with a token.
+     * Authenticates the client with a name and a password, or with a token.
      *
-     * @param user null or {@code default}: the password is a token, or that of the principal {@code default}
-     * @throws CommandException if they are wrong, or the attempt was not checked
+     * @param user the principal's name. If it is null or {@code default}, {@code password} is either a token or the
+     *     password of the principal {@code default}
+     * @throws CommandException if the credentials are wrong, or were not checked because of a lockout
      */
     void authenticate(@Nullable String user, String password) throws IOException {
         if (!authenticator.enabled()) {
@@ -140,21 +152,21 @@ final class RedisClientState {
         String authorization = token
                 ? "Bearer " + password
                 : "Basic " + Base64.getEncoder().encodeToString((name + ":" + password).getBytes(UTF_8));
-        RequestMetadata facts = facts("AUTH", authorization);
+        RequestMetadata metadata = metadata("AUTH", authorization);
         try {
-            Caller caller = authenticator.admit(facts, false);
-            AccessGuard guard = authenticator.guard(facts, caller, services.workers());
+            Caller caller = authenticator.admit(metadata, false);
+            AccessGuard guard = authenticator.guard(metadata, caller, services.workers());
             login = new Login(
                     guard,
                     guard.store(),
                     caller.id() + " " + authorization,
                     authenticator.tokenEndMillis(caller, password));
-            authenticator.trail().done(facts, caller.id(), "logged in");
+            authenticator.trail().done(metadata, caller.id(), "logged in");
         } catch (UnauthorizedException e) {
-            authenticator.trail().refused(facts, WRONG, e.principal(), String.valueOf(e.getMessage()));
+            authenticator.trail().refused(metadata, UNAUTHORIZED, e.principal(), String.valueOf(e.getMessage()));
             throw wrongCredentials();
         } catch (LockedOutException e) {
-            authenticator.trail().refused(facts, LOCKED, "", String.valueOf(e.getMessage()));
+            authenticator.trail().refused(metadata, LOCKED, "", String.valueOf(e.getMessage()));
             throw new CommandException("ERR " + e.getMessage());
         }
     }
@@ -163,7 +175,7 @@ final class RedisClientState {
         return new CommandException("WRONGPASS invalid username-password pair or user is disabled.");
     }
 
-    /** Makes the client a stranger if its credentials have ended. */
+    /** Checks the client's credentials again, and makes it anonymous if they have expired or been revoked. */
     void renew() {
         try {
             if (login.end() != Long.MAX_VALUE
@@ -181,21 +193,21 @@ final class RedisClientState {
         }
     }
 
-    private void loggedOut(String why) {
+    private void loggedOut(String reason) {
         authenticator
                 .trail()
-                .refused(facts("AUTH", null), WRONG, guard().caller().id(), why);
+                .refused(metadata("AUTH", null), UNAUTHORIZED, guard().caller().id(), reason);
         login = anonymousLogin();
     }
 
-    /** Records what an administrator has done. */
+    /** Records an administrative action of this client in the security log. */
     void done(String command, String what) {
-        authenticator.trail().done(facts(command, null), guard().caller().id(), what);
+        authenticator.trail().done(metadata(command, null), guard().caller().id(), what);
     }
 
     /**
-     * The error reply for a failure. Its code is the one for which clients of Redis wait or connect again. A missing
-     * right goes into the security log.
+     * Converts a failure to the text of an error reply. Transient failures get codes such as {@code LOADING}, on which
+     * Redis clients wait or reconnect. Authentication and permission failures are also written to the security log.
      */
     String explain(String command, Throwable thrown) {
         Throwable failure = Task.cause(thrown);
@@ -204,13 +216,13 @@ final class RedisClientState {
             return message;
         }
         return switch (ErrorCode.of(failure)) {
-            case UNAUTHORIZED -> refused(command, WRONG, message, NO_LOGIN);
+            case UNAUTHORIZED -> logDenial(command, UNAUTHORIZED, message, NOAUTH_REPLY);
             case FORBIDDEN ->
-                refused(
+                logDenial(
                         command,
                         FORBIDDEN,
                         message,
-                        guard().caller().principal() == null ? NO_LOGIN : "NOPERM " + message);
+                        guard().caller().principal() == null ? NOAUTH_REPLY : "NOPERM " + message);
             case UNAVAILABLE -> "LOADING " + message;
             case NO_LEADER -> "CLUSTERDOWN " + message;
             case READ_ONLY -> "READONLY " + message;
@@ -229,21 +241,24 @@ final class RedisClientState {
         };
     }
 
-    private String refused(String command, int status, String why, String reply) {
+    private String logDenial(String command, int status, String reason, String reply) {
         authenticator
                 .trail()
-                .refused(facts(command, null), status, guard().caller().id(), why);
+                .refused(metadata(command, null), status, guard().caller().id(), reason);
         return reply;
     }
 
-    /** Forgets the login and the labels. */
+    /** Makes the client anonymous, and clears its labels. */
     void logout() {
         login = anonymousLogin();
         labels.clear();
         memory.close();
     }
 
-    /** What the client has said about itself: {@code name}, {@code lib-name} or {@code lib-ver}. Empty if nothing. */
+    /**
+     * Returns the client's {@code name}, {@code lib-name} or {@code lib-ver} label, or an empty string if it has not
+     * set one.
+     */
     String label(String kind) {
         return labels.getOrDefault(kind, "");
     }

@@ -4,17 +4,18 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command that clients can call.
+ * The definition of a Redis command. The <i>words</i> of a request are the command's name, at index 0, and its
+ * arguments.
  *
- * @param name its name in lower case
- * @param arity number of words, including the name; a negative number is a minimum
- * @param kind what it needs
- * @param firstKey index of the first word that is a key; 0: there is none
- * @param lastKey index of the last one, counted from the end if negative
- * @param step distance between keys
- * @param data what it does with keys; null unless the kind is one of the data
- * @param control what it does with the connection or the server; null if the kind is one of the data
- * @param summary what it does, in one sentence
+ * @param name the name in lower case
+ * @param arity the number of words, including the name. A negative value {@code -n} means at least {@code n}
+ * @param kind how the command accesses data, which determines where it runs
+ * @param firstKey the index of the first word that is a key, or 0 if there is none
+ * @param lastKey the index of the last word that is a key, or -1 if the keys continue to the end
+ * @param step the distance between two keys, in words
+ * @param data the handler of a command that reads or writes keys, otherwise null
+ * @param control the handler of a command that acts on the connection or the server, otherwise null
+ * @param summary a one-sentence description for {@code COMMAND DOCS}
  */
 record RedisCommand(
         String name,
@@ -26,34 +27,35 @@ record RedisCommand(
         @Nullable Data data,
         @Nullable Control control,
         String summary) {
-    /** What a command needs. */
+    /** How a command accesses data, which determines the thread that runs it. */
     enum Kind {
-        /** Reads the keys that it names. */
+        /** Reads only the keys that its arguments name. */
         READ,
-        /** Reads many keys, so it has a thread of its own. */
+        /** Reads a range of keys, and so runs on a pool thread. */
         SCAN,
-        /** Changes keys. */
+        /** Writes keys. */
         WRITE,
-        /** Does something else, at once. */
+        /** Acts on the connection or the server, and is fast enough to run inline. */
         CONTROL,
-        /** Does something else that may take long, on a thread of its own. */
+        /** Has a {@link Control} handler that may block or take long, and so runs on a pool thread. */
         SLOW
     }
 
     /**
-     * What a command does with keys. It may be run again after a conflict, so it must do nothing else. It throws a
-     * {@link CommandException} only before its first change, because the other commands of a transaction go on.
+     * The handler of a command that reads or writes keys. It may be rerun after a conflict, so it must have no other
+     * side effects. It may throw a {@link CommandException} only before its first change, because the other commands of
+     * a transaction still commit.
      */
     interface Data {
         void run(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException;
     }
 
-    /** What a command does with the connection or the server. */
+    /** The handler of a command that acts on the connection or the server. */
     interface Control {
         void run(RedisSession session, RedisRequest request, RedisReply reply) throws IOException;
     }
 
-    /** A command that reads the key in its second word. */
+    /** Defines a command that reads the key in its first argument. */
     static RedisCommand read(String name, int arity, Data data, String summary) {
         return new RedisCommand(name, arity, Kind.READ, 1, 1, 1, data, null, summary);
     }
@@ -62,7 +64,7 @@ record RedisCommand(
         return new RedisCommand(name, arity, Kind.SCAN, 0, 0, 0, data, null, summary);
     }
 
-    /** A command that changes the key in its second word. */
+    /** Defines a command that writes the key in its first argument. */
     static RedisCommand write(String name, int arity, Data data, String summary) {
         return new RedisCommand(name, arity, Kind.WRITE, 1, 1, 1, data, null, summary);
     }
@@ -75,22 +77,25 @@ record RedisCommand(
         return new RedisCommand(name, arity, Kind.SLOW, 0, 0, 0, null, control, summary);
     }
 
-    /** The same command with keys from its second word to another one. */
+    /**
+     * Returns a copy of this command whose keys are every {@code distance}-th word from index 1 to {@code last}. A
+     * {@code last} of -1 means the end of the request.
+     */
     RedisCommand keysTo(int last, int distance) {
         return new RedisCommand(name, arity, kind, 1, last, distance, data, control, summary);
     }
 
-    /** The same command for a part of its work. */
+    /** Returns a copy of this command with another data handler, and no control handler. */
     RedisCommand withHandler(Data other) {
         return new RedisCommand(name, arity, kind, firstKey, lastKey, step, other, null, summary);
     }
 
-    /** Whether it reads or changes keys. */
+    /** Returns whether the command has a {@link Data} handler, which reads or writes keys. */
     boolean isData() {
         return data != null;
     }
 
-    /** Whether a request has the right number of words. */
+    /** Returns whether the request has a number of words that the command's arity allows. */
     boolean fits(RedisRequest request) {
         return arity >= 0 ? request.size() == arity : request.size() >= -arity;
     }

@@ -23,24 +23,34 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the commands of one client that read and change keys. What writes runs in a transaction, and again if somebody
- * else was faster.
+ * Runs one Redis client's data commands. Reads use a snapshot. Writes run in a transaction that locks their keys, and
+ * are retried after a conflict.
  *
- * <p>Threading: as {@link RedisSession}. No thread waits for a commit or a lock.
+ * <p>Threading: not thread-safe. Used only by the connection's {@link RedisSession}. No thread blocks on a commit or a
+ * lock.
  */
 final class RedisCommandRunner {
-    /** A value is in memory as the ledger or another member gives it, and by itself. */
+    /**
+     * How many copies of a read value are in memory at once: one in the data from the ledger or another member, and one
+     * extracted from it.
+     */
     static final int VALUE_COPIES = 2;
 
     static final CompletableFuture<?> DONE = CompletableFuture.completedFuture(true);
 
     private static final int ATTEMPTS_MAX = 100;
 
-    /** A batch has each deleted key twice, as a write and as a condition. */
+    /**
+     * The bytes of keys above which a {@code DEL} is split into several batches. A batch contains each deleted key
+     * twice: as a write and as a condition.
+     */
     private static final int DELETED_BYTES_MAX = 3 << 20;
 
-    /** A value that has expired before its commit is refused. In the next attempt, the key is deleted instead. */
-    private static final Set<RefusedException.Reason> REPEATED = EnumSet.of(
+    /**
+     * The rejections after which a write is retried. They include a value that expired before its commit, because the
+     * next attempt deletes the key instead.
+     */
+    private static final Set<RefusedException.Reason> RETRIED = EnumSet.of(
             RefusedException.Reason.CONDITION_FAILED,
             RefusedException.Reason.EXPIRED,
             RefusedException.Reason.LOCKED,
@@ -52,14 +62,22 @@ final class RedisCommandRunner {
     private final ConnectionExecutor executor;
     private final MemoryBudget.Account memory;
 
-    /** The present. It counts the value that was read last; the reply counts those before. */
+    /**
+     * The read point for the latest state. It charges only the most recently read value to {@link #memory}, because
+     * earlier ones are already charged to the reply buffer.
+     */
     private final ReadPoint now;
 
-    /** Whether this member has everything that was acknowledged before the client sent its last bytes. */
-    private boolean current;
+    /**
+     * Whether this member is known to have every write that was acknowledged before the client's latest input arrived.
+     */
+    private boolean caughtUp;
 
-    /** What the last command has read. Further reads that came with it can use the same. */
-    private @Nullable Keyspace shared;
+    /**
+     * The snapshot view of the previous read, which further reads of the same pipeline can reuse. Null if there is
+     * none.
+     */
+    private @Nullable Keyspace reusableView;
 
     RedisCommandRunner(RedisServices services, RedisClientState client, RedisReply reply, ConnectionExecutor executor) {
         this.services = services;
@@ -74,18 +92,18 @@ final class RedisCommandRunner {
         });
     }
 
-    /** Called when the client has sent more. */
+    /** Notes that new input has arrived from the client, so that the next read is linearisable again. */
     void received() {
-        current = false;
-        shared = null;
+        caughtUp = false;
+        reusableView = null;
     }
 
-    /** Lets the next read see what has happened since the last one. */
+    /** Discards the reusable snapshot, so that the next read sees the writes made since. */
     void readAgain() {
-        shared = null;
+        reusableView = null;
     }
 
-    /** What holds for a command that is run now for the first time. */
+    /** Creates the context for the first attempt of a command, with the current time and a new deadline. */
     Keyspace.CommandContext terms() throws IOException {
         long millis = millis();
         return new Keyspace.CommandContext(
@@ -97,12 +115,18 @@ final class RedisCommandRunner {
                 client.store());
     }
 
-    /** The clock decides what has expired. The newest block may be days ahead of it. */
+    /**
+     * Returns the time that decides which keys have expired, in milliseconds since the Unix epoch. It comes from the
+     * node's clock, because the newest block's timestamp may be days ahead.
+     */
     private long millis() {
         return services.node().clock().millis();
     }
 
-    /** Runs commands. The future completes when their reply is complete. If it fails, the caller drops the reply. */
+    /**
+     * Runs commands atomically. The future completes when their reply has been appended. If it fails, the caller must
+     * discard the partial reply.
+     */
     CompletableFuture<?> run(AtomicCommands work) {
         long openings = services.node().openings();
         CompletableFuture<?> ended;
@@ -120,7 +144,10 @@ final class RedisCommandRunner {
                         services.node().openings() == openings ? failure : reopened(Task.cause(failure))));
     }
 
-    /** The failure of a command during which the database was closed, to be opened again. */
+    /**
+     * Converts the failure of a command during which the database was reopened. I/O and state errors become a retryable
+     * {@code UNAVAILABLE}, unless the outcome is unknown.
+     */
     private static Throwable reopened(Throwable failure) {
         return ErrorCode.of(failure) != ErrorCode.OUTCOME_UNKNOWN
                         && (failure instanceof IOException || failure instanceof IllegalStateException)
@@ -128,13 +155,13 @@ final class RedisCommandRunner {
                 : failure;
     }
 
-    private CompletableFuture<?> start(AtomicCommands work, Keyspace.CommandContext terms) throws IOException {
-        boolean waits = terms.store().waitsForMembers();
+    private CompletableFuture<?> start(AtomicCommands work, Keyspace.CommandContext context) throws IOException {
+        boolean waits = context.store().waitsForMembers();
         for (RedisCall call : work.calls()) {
             waits |= call.writes() && !services.tables().isReady(call.target());
         }
         if (!waits && !work.isLong()) {
-            return work.writes() ? attempt(work, terms, executor, 1) : read(work, terms, executor);
+            return work.writes() ? attempt(work, context, executor, 1) : read(work, context, executor);
         }
         Executor threads = work.scans() ? services.scanners() : services.workers();
         return later(threads, () -> {
@@ -143,7 +170,7 @@ final class RedisCommandRunner {
                     services.tables().prepare(call.target(), client.store());
                 }
             }
-            return work.writes() ? attempt(work, terms, threads, 1) : read(work, terms, threads);
+            return work.writes() ? attempt(work, context, threads, 1) : read(work, context, threads);
         });
     }
 
@@ -151,65 +178,71 @@ final class RedisCommandRunner {
         return DONE.thenComposeAsync(begun -> then(DONE, threads, next), threads);
     }
 
-    /** Continues at once if a future is done, and otherwise in an executor. */
+    /**
+     * Runs {@code next} after {@code first} succeeds: in the calling thread if it is already done, otherwise on
+     * {@code threads}.
+     */
     private static <T extends @Nullable Object> CompletableFuture<Boolean> then(
             CompletableFuture<T> first, Executor threads, Task<CompletableFuture<?>> next) {
         return Task.after(first, threads, () -> next.run().thenApply(done -> true));
     }
 
-    /** A member of a cluster asks the leader once for all commands that came together. */
+    /**
+     * Returns the consistency for the next read. Without shards, only the first read of a pipeline has to be
+     * linearisable, so a cluster member contacts the leader once for all its commands.
+     */
     private Consistency consistency() {
-        return current && !client.store().waitsForMembers() ? Consistency.EVENTUAL : Consistency.LINEARIZABLE;
+        return caughtUp && !client.store().waitsForMembers() ? Consistency.EVENTUAL : Consistency.LINEARIZABLE;
     }
 
-    private CompletableFuture<?> read(AtomicCommands work, Keyspace.CommandContext terms, Executor threads)
+    private CompletableFuture<?> read(AtomicCommands work, Keyspace.CommandContext context, Executor threads)
             throws IOException {
         boolean single = work.places() == null;
         ReadPoint at = now.consistency(consistency(), 0);
-        boolean spread = terms.store().waitsForMembers();
-        if (spread && single && !work.isLong()) {
+        boolean sharded = context.store().waitsForMembers();
+        if (sharded && single && !work.isLong()) {
             RedisCall call = work.calls().get(0);
-            int behind = call.command().lastKey() == 1 ? 2 : call.request().size();
-            List<byte[]> keys = call.request().from(1).subList(0, behind - 1).stream()
+            int keysEnd = call.command().lastKey() == 1 ? 2 : call.request().size();
+            List<byte[]> keys = call.request().from(1).subList(0, keysEnd - 1).stream()
                     .filter(key -> RedisKey.isPossible(key.length))
                     .toList();
             at = keys.isEmpty() ? at : at.only(call.table(), keys);
         }
-        CompletableFuture<StoreSnapshot> fixed = client.store().read(at);
-        return then(fixed, threads, () -> {
-            current = true;
-            Keyspace keys = new Keyspace(terms, fixed.join(), null);
-            shared = single && !spread && !work.isLong() ? keys : null;
+        CompletableFuture<StoreSnapshot> snapshot = client.store().read(at);
+        return then(snapshot, threads, () -> {
+            caughtUp = true;
+            Keyspace keys = new Keyspace(context, snapshot.join(), null);
+            reusableView = single && !sharded && !work.isLong() ? keys : null;
             run(work, keys);
             return DONE;
         });
     }
 
     private CompletableFuture<Boolean> attempt(
-            AtomicCommands work, Keyspace.CommandContext first, Executor threads, int number) {
+            AtomicCommands work, Keyspace.CommandContext first, Executor threads, int attemptNumber) {
         int begin = reply.size();
         Iterator<RedisKey> written = work.written().iterator();
         CompletableFuture<Tx> begun =
                 client.store().begin(new Tx.Options(null, work.onBehalfOf().toString(), false, consistency()));
         return then(begun, threads, () -> {
-            current = true;
+            caughtUp = true;
             Tx transaction = begun.join();
             return then(lock(transaction, written, threads), threads, () -> commit(work, first, transaction, threads))
                     .exceptionallyCompose(failure -> {
                         transaction.rollback();
-                        if (number == ATTEMPTS_MAX || !canRepeat(Task.cause(failure))) {
+                        if (attemptNumber == ATTEMPTS_MAX || !canRetry(Task.cause(failure))) {
                             return CompletableFuture.failedFuture(failure);
                         }
                         reply.truncate(begin);
                         memory.close();
-                        return later(threads, () -> attempt(work, first, threads, number + 1));
+                        return later(threads, () -> attempt(work, first, threads, attemptNumber + 1));
                     });
         });
     }
 
-    private static boolean canRepeat(Throwable failure) {
+    private static boolean canRetry(Throwable failure) {
         return ErrorCode.of(failure) == ErrorCode.DEADLOCK
-                || (failure instanceof RefusedException refused && REPEATED.contains(refused.reason()));
+                || (failure instanceof RefusedException refused && RETRIED.contains(refused.reason()));
     }
 
     private static CompletableFuture<?> lock(Tx transaction, Iterator<RedisKey> keys, Executor threads) {
@@ -223,21 +256,28 @@ final class RedisCommandRunner {
         return DONE;
     }
 
-    /** With shards, only the commit shows that the reads fit together. So it also follows if nothing was changed. */
+    /**
+     * Runs the commands in the transaction, and commits it. It commits even if nothing was written, because with shards
+     * only the commit validates that the reads were consistent.
+     */
     private CompletableFuture<?> commit(
             AtomicCommands work, Keyspace.CommandContext first, Tx transaction, Executor threads) throws IOException {
-        Keyspace.CommandContext terms = new Keyspace.CommandContext(
+        Keyspace.CommandContext context = new Keyspace.CommandContext(
                 first.received(), millis(), first.valueMax(), first.deadline(), memory, first.store());
-        Keyspace keys = new Keyspace(terms, null, transaction);
+        Keyspace keys = new Keyspace(context, null, transaction);
         run(work, keys);
         keys.flush(transaction);
         return transaction.commit(List.of(), threads);
     }
 
-    /** In a transaction, the refusal of a command is its reply, and the others take effect. */
+    /**
+     * Runs the commands against {@code keys}, and appends their replies. For {@code EXEC}, the reply is a null array if
+     * a watched key has changed. Otherwise a rejected command gets an error as its element, and the others still take
+     * effect.
+     */
     private void run(AtomicCommands work, Keyspace keys) throws IOException {
-        int[] places = work.places();
-        if (places == null) {
+        int[] offsets = work.places();
+        if (offsets == null) {
             work.calls().get(0).run(keys, reply);
             return;
         }
@@ -250,34 +290,38 @@ final class RedisCommandRunner {
                 return;
             }
         }
-        reply.array(places.length);
-        for (int i = 0; i < places.length; i++) {
+        reply.array(offsets.length);
+        for (int i = 0; i < offsets.length; i++) {
             keys.terms().deadline().run();
-            places[i] = reply.size();
+            offsets[i] = reply.size();
             RedisCall call = work.calls().get(i);
             try {
                 if (call.command().isData()) {
                     call.run(keys, reply);
                 }
             } catch (CommandException e) {
-                reply.truncate(places[i]);
+                reply.truncate(offsets[i]);
                 reply.error(String.valueOf(e.getMessage()));
             }
         }
     }
 
     /**
-     * A single ledger here already has all that the transaction has read. So this waits only with shards, on a worker.
+     * Opens a snapshot for one key that is at least as recent as the transaction's reads. Without shards, the local
+     * ledger already is. So the call blocks only with shards, where it runs on a worker thread.
      */
     private StoreSnapshot present(TableName table, byte[] key) throws IOException {
         Consistency needed = client.store().waitsForMembers() ? Consistency.LINEARIZABLE : Consistency.EVENTUAL;
         return Task.await(client.store().read(now.consistency(needed, 0).only(table, key)));
     }
 
-    /** Runs a single command. A {@code DEL} of more keys than a batch holds becomes several batches. */
+    /**
+     * Runs a single data command. A {@code DEL} or {@code UNLINK} that is too large for one batch is split into
+     * several, and is then not atomic.
+     */
     CompletableFuture<?> run(RedisCall call) {
         RedisRequest request = call.request();
-        if (isReadAtOnce(call)) {
+        if (tryReadFromLastSnapshot(call)) {
             return DONE;
         }
         boolean large = request.size() > AtomicCommands.KEYS_MAX + 1 || request.bytes() > DELETED_BYTES_MAX;
@@ -285,10 +329,11 @@ final class RedisCommandRunner {
     }
 
     /**
-     * Reads what the command before has seen. After a failure, the command is run in the usual way, which explains it.
+     * Tries to run a read on the previous read's snapshot, and returns whether it succeeded. On a failure it removes
+     * the partial reply, so that the caller can rerun the command on the normal path, which reports the error.
      */
-    private boolean isReadAtOnce(RedisCall call) {
-        Keyspace keys = shared;
+    private boolean tryReadFromLastSnapshot(RedisCall call) {
+        Keyspace keys = reusableView;
         if (keys == null
                 || call.command().kind() != RedisCommand.Kind.READ
                 || call.request().size() > AtomicCommands.QUICK_WORDS) {

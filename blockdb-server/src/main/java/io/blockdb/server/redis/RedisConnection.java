@@ -20,23 +20,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connection of one client. Reads commands, has them run in order, and sends the replies. While replies wait for
- * the client, no command is run. Its input is still read, because many clients send a whole pipeline before they read.
+ * The network connection of one Redis client. It parses commands, passes them to the {@link RedisSession} in order, and
+ * sends the replies. While a write to the client is blocked, no command runs (backpressure). Input is still buffered
+ * then, because many clients send a whole pipeline before they read.
  *
- * <p>Threading: everything happens in {@link ConnectionExecutor}, mostly on the thread that noticed the input.
+ * <p>Threading: all state is confined to the {@link ConnectionExecutor}, which mostly runs on the selector thread.
  */
 final class RedisConnection extends AbstractConnection.NonBlocking {
     private static final Logger LOG = LoggerFactory.getLogger(RedisConnection.class);
     private static final int READ_AT_ONCE = 64 << 10;
 
-    /** Replies are sent when they have this size, even if there are more commands. */
-    private static final int SENT_AT = 64 << 10;
+    /** The size in bytes at which buffered replies are sent, even if more commands are waiting. */
+    private static final int SEND_THRESHOLD_BYTES = 64 << 10;
 
-    /** They are also sent when their commands take this much memory. */
-    private static final int COMMANDS_MAX = 4 << 20;
+    /** The memory of executed commands, in bytes, at which their replies are sent even if more commands are waiting. */
+    private static final int COMMAND_BYTES_MAX = 4 << 20;
 
-    /** Commands up to this many bytes are not counted: the number of connections limits them. */
-    private static final int SMALL = 4 << 10;
+    /**
+     * Input up to this many bytes is not charged to the memory budget, because the connection limit already bounds it.
+     */
+    private static final int UNCHARGED_BYTES = 4 << 10;
 
     private static final ThreadLocal<byte[]> INPUT = ThreadLocal.withInitial(() -> new byte[READ_AT_ONCE]);
 
@@ -47,56 +50,59 @@ final class RedisConnection extends AbstractConnection.NonBlocking {
     private final RedisClientState client;
     private final RedisSession session;
 
-    private final MemoryBudget.Account input;
+    private final MemoryBudget.Account inputMemory;
 
-    /** What was read while replies waited. */
+    /** The input that arrived while a write to the client was blocked, and that is not yet parsed. */
     private final Deque<byte[]> backlog = new ArrayDeque<>(0);
 
     private long backlogBytes;
 
-    /** Memory of the commands since the replies were sent last. */
+    /** The memory of the commands that have run since replies were last sent, in bytes. */
     private long commandBytes;
 
-    /** Whether a command is being run that has not ended. */
+    /** Whether command processing is paused until an asynchronous command or commit completes. */
     private boolean busy;
 
     private boolean writing;
-    /** Whether {@link #onFillable} will be called. */
-    private boolean waiting;
+    /** Whether read interest is registered with Jetty, which will then call {@link #onFillable}. */
+    private boolean readInterested;
 
     private boolean ending;
-    /** The error that ends the connection, until it is written; null if there is none. */
-    private @Nullable String lastWords;
+    /**
+     * The error reply to send before closing the connection. Null if there is none, or once it is in the reply buffer.
+     */
+    private @Nullable String fatalError;
 
-    /** Whether the connection is closed. */
-    private boolean gone;
+    private boolean closed;
 
-    private Duration patience = Duration.ZERO;
+    private Duration idleTimeout = Duration.ZERO;
 
     /**
-     * @param batcher commits plain writes
-     * @param answers runs what follows a commit or a message
+     * Creates the connection and its session.
+     *
+     * @param batcher merges the blind writes of all clients on the same selector
+     * @param continuations provides the threads on which the connection resumes after a commit or a pub/sub message
      */
     RedisConnection(
             RedisServices services,
             EndPoint endPoint,
             RedisClientState client,
             RedisWriteBatcher batcher,
-            Executor answers) {
+            Executor continuations) {
         super(endPoint, services.workers());
         this.services = services;
-        this.executor = new ConnectionExecutor(answers, this::close);
+        this.executor = new ConnectionExecutor(continuations, this::close);
         this.client = client;
         this.reader = new RedisRequestReader(services.config().get(LimitSettings.BODY_SIZE));
         this.reply = new RedisReply(services.memory().forRequest());
-        this.input = services.memory().forRequest();
+        this.inputMemory = services.memory().forRequest();
         this.session = new RedisSession(services, client, reply, executor, batcher, this);
     }
 
     @Override
     public void onOpen() {
         super.onOpen();
-        executor.executeHere(this::await);
+        executor.executeHere(this::awaitInput);
     }
 
     @Override
@@ -112,18 +118,20 @@ final class RedisConnection extends AbstractConnection.NonBlocking {
     @Override
     public void onClose(@Nullable Throwable cause) {
         super.onClose(cause);
-        executor.execute(this::forget);
+        executor.execute(this::onClosed);
     }
 
-    private void forget() {
-        gone = true;
+    private void onClosed() {
+        closed = true;
         ending = true;
         if (!busy) {
             release();
         }
     }
 
-    /** Gives back the memory of a connection that is gone. A command that is still being run uses it until it ends. */
+    /**
+     * Releases the memory of a closed connection. Must not be called while a command is running, which still uses it.
+     */
     private void release() {
         reply.clear();
         session.reset();
@@ -134,15 +142,15 @@ final class RedisConnection extends AbstractConnection.NonBlocking {
         reader.clear();
         backlog.clear();
         backlogBytes = 0;
-        input.close();
+        inputMemory.close();
     }
 
-    /** Ends the connection once the replies are sent. */
+    /** Stops running commands, and closes the connection once the buffered replies are sent. */
     void end() {
         ending = true;
     }
 
-    /** Ends the connection after the current command, from any thread. */
+    /** Closes the connection after the current command's reply. May be called from any thread. */
     void endSoon() {
         executor.execute(() -> {
             ending = true;
@@ -150,25 +158,25 @@ final class RedisConnection extends AbstractConnection.NonBlocking {
         });
     }
 
-    /** Sends the messages that have arrived, from any thread. */
+    /** Schedules the delivery of pending pub/sub messages. May be called from any thread. */
     void sendSoon() {
         executor.execute(this::sendIfIdle);
     }
 
     private void sendIfIdle() {
-        if (!busy && !writing && !gone) {
+        if (!busy && !writing && !closed) {
             send();
         }
     }
 
-    /** Closes the connection at once, from any thread. */
-    void drop(String why) {
-        LOG.warn("Connection of {} closed: {}", client.address(), why);
+    /** Logs the reason, and closes the connection immediately. May be called from any thread. */
+    void drop(String reason) {
+        LOG.warn("Connection of {} closed: {}", client.address(), reason);
         close();
     }
 
-    /** Waits for the next command. */
-    private void await() {
+    /** Sets the idle timeout, and registers for more input. An authenticated client has no timeout between commands. */
+    private void awaitInput() {
         ServerConfig config = services.config();
         if (reader.isWithin()) {
             setTimeout(config.get(LimitSettings.BODY_TIMEOUT));
@@ -179,24 +187,24 @@ final class RedisConnection extends AbstractConnection.NonBlocking {
     }
 
     private void listen() {
-        if (!waiting) {
-            waiting = true;
+        if (!readInterested) {
+            readInterested = true;
             fillInterested();
         }
     }
 
-    /** Sets how long the client may do nothing; zero: forever. */
+    /** Sets the connection's idle timeout. Zero disables it. */
     private void setTimeout(Duration time) {
-        if (!time.equals(patience)) {
-            patience = time;
+        if (!time.equals(idleTimeout)) {
+            idleTimeout = time;
             getEndPoint().setIdleTimeout(time.toMillis());
         }
     }
 
     private void read() {
-        waiting = false;
+        readInterested = false;
         if (busy || (writing && !readsAhead())) {
-            return; // The end of the write or of the command asks for input again.
+            return; // Read interest is registered again when the write or the command ends.
         }
         byte[] received = INPUT.get();
         ByteBuffer empty = ByteBuffer.wrap(received);
@@ -211,27 +219,33 @@ final class RedisConnection extends AbstractConnection.NonBlocking {
         if (count >= 0 && writing) {
             backlog.add(Arrays.copyOf(received, count));
             backlogBytes += count + RedisRequest.WORD_OVERHEAD;
-            count();
+            chargeInput();
             listen();
         } else if (count >= 0) {
             session.received();
             reader.add(received, count);
-            work();
+            processCommands();
         } else if (!writing) {
             close();
         }
     }
 
-    /** Pipelines that wait leave half of the memory to others. Beyond that, a client must read before it sends more. */
+    /**
+     * Returns whether to keep buffering input while a write to the client is blocked. Buffering stops once half of the
+     * memory budget is in use, so that the other half remains for other clients.
+     */
     private boolean readsAhead() {
         return !ending
                 && client.isAdmitted()
                 && services.memory().taken() < services.memory().max() / 2;
     }
 
-    /** The next command; null if there is none, or if the replies should be sent first. */
+    /**
+     * Parses the next command. Returns null if no complete command has arrived, or if the buffered replies must be sent
+     * first.
+     */
     private @Nullable RedisRequest next() throws ProtocolException {
-        if (reply.size() >= SENT_AT || commandBytes >= COMMANDS_MAX) {
+        if (reply.size() >= SEND_THRESHOLD_BYTES || commandBytes >= COMMAND_BYTES_MAX) {
             return null;
         }
         reader.limitToEarly(!client.isAdmitted());
@@ -245,10 +259,13 @@ final class RedisConnection extends AbstractConnection.NonBlocking {
         return request;
     }
 
-    /** Runs commands until there are no more, or one takes longer. */
-    private void work() {
+    /**
+     * Runs commands and sends their replies, until the input is used up, a command completes asynchronously, or the
+     * socket is full.
+     */
+    private void processCommands() {
         busy = false;
-        if (gone) {
+        if (closed) {
             release();
             return;
         }
@@ -257,7 +274,7 @@ final class RedisConnection extends AbstractConnection.NonBlocking {
             try {
                 request = next();
             } catch (ProtocolException e) {
-                lastWords = e.getMessage();
+                fatalError = e.getMessage();
                 ending = true;
                 break;
             }
@@ -287,25 +304,29 @@ final class RedisConnection extends AbstractConnection.NonBlocking {
 
     private void pause(CompletableFuture<?> until) {
         busy = true;
-        count();
-        if (patience.isZero()) {
-            // Most clients send nothing until they have the reply. Staying in the selector saves two system calls.
-            // With a timeout, listening would end the connection during a slow command.
+        chargeInput();
+        if (idleTimeout.isZero()) {
+            // Most clients send nothing until they have the reply, so staying registered with the selector saves two
+            // system calls. With an idle timeout, however, that would close the connection during a slow command.
             listen();
         }
-        CompletableFuture<?> unused = until.whenComplete((done, failure) -> executor.executeHere(this::work));
+        CompletableFuture<?> unused =
+                until.whenComplete((done, failure) -> executor.executeHere(this::processCommands));
     }
 
-    /** Sends the replies. Returns whether there may be more commands to run now. */
+    /**
+     * Sends the buffered replies and pending pub/sub messages. Returns whether the caller should go on running
+     * commands, because the last run stopped only at a size limit.
+     */
     private boolean send() {
-        boolean more = reply.size() >= SENT_AT || commandBytes >= COMMANDS_MAX;
+        boolean more = reply.size() >= SEND_THRESHOLD_BYTES || commandBytes >= COMMAND_BYTES_MAX;
         commandBytes = 0;
         if (!ending && session.deliver()) {
-            count();
+            chargeInput();
         }
-        if (lastWords != null) {
-            reply.error(lastWords);
-            lastWords = null;
+        if (fatalError != null) {
+            reply.error(fatalError);
+            fatalError = null;
         }
         if (reply.size() > 0) {
             ByteBuffer[] output = reply.buffers();
@@ -314,7 +335,7 @@ final class RedisConnection extends AbstractConnection.NonBlocking {
                     writing = true;
                     reader.keep();
                     setTimeout(services.config().get(LimitSettings.IDLE_TIMEOUT));
-                    getEndPoint().write(Callback.from(this::sentLater, failure -> close()), output);
+                    getEndPoint().write(Callback.from(this::onWriteComplete, failure -> close()), output);
                     listen();
                     return false;
                 }
@@ -327,30 +348,33 @@ final class RedisConnection extends AbstractConnection.NonBlocking {
         if (ending) {
             close();
         } else if (!more) {
-            await();
+            awaitInput();
         }
         return more && !ending;
     }
 
-    private void sentLater() {
+    private void onWriteComplete() {
         executor.execute(() -> {
             writing = false;
             setTimeout(Duration.ZERO);
             reply.clear();
-            work();
+            processCommands();
         });
     }
 
-    /** Counts the memory of the input that is kept. If there is not enough, the connection ends with an error. */
-    private void count() {
+    /**
+     * Charges the buffered input to the memory budget. If the budget is exhausted, the connection ends with an error
+     * reply.
+     */
+    private void chargeInput() {
         reader.keep();
         long held = reader.held() + backlogBytes + commandBytes;
-        long more = (held > SMALL ? held : 0) - input.held();
+        long more = (held > UNCHARGED_BYTES ? held : 0) - inputMemory.held();
         if (more < 0) {
-            input.give(-more);
-        } else if (more > 0 && !input.tryTake(more)) {
+            inputMemory.give(-more);
+        } else if (more > 0 && !inputMemory.tryTake(more)) {
             LOG.warn("Connection of {} closed: the server has no memory left for its commands", client.address());
-            lastWords = "ERR the server has no memory left for further commands, and closes this connection:"
+            fatalError = "ERR the server has no memory left for further commands, and closes this connection:"
                     + " send them again later";
             ending = true;
             dropInput();

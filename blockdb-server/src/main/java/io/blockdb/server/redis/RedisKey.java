@@ -5,16 +5,19 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.blockdb.base.TableName;
 import io.blockdb.proof.EntryLeaf;
 
-/** A key of a table. The text has one character for each byte. */
+/**
+ * A key together with its table, usable as a map key. {@code latin} is the key decoded as ISO 8859-1, so each character
+ * is one byte.
+ */
 record RedisKey(TableName table, String latin) implements Comparable<RedisKey> {
-    /** About what a map takes for a key, beside its bytes. */
+    /** The approximate memory of a map entry for a key, in addition to the key's own bytes. */
     static final int OVERHEAD = 160;
 
     static RedisKey of(TableName table, byte[] key) {
         return new RedisKey(table, new String(key, ISO_8859_1));
     }
 
-    /** Whether a table can have a key of this length. */
+    /** Returns whether the ledger can store a key of this length in bytes. */
     static boolean isPossible(int length) {
         return length > 0 && length <= EntryLeaf.KEY_LENGTH_MAX;
     }

@@ -11,35 +11,46 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes that a client gets, in the version of the protocol that it has chosen.
+ * The output buffer of one Redis connection. It encodes replies in the protocol version that the client has chosen,
+ * RESP2 or RESP3.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: used by one thread at a time.
  */
 final class RedisReply {
-    /** The bytes of {@link #ok}. */
+    /** The length of the reply that {@link #ok} appends, in bytes. */
     static final int OK_LENGTH = 5;
 
-    /** What an idle connection keeps. */
-    private static final int KEPT = 256;
+    /** The initial capacity in bytes, to which a large buffer shrinks after it is sent. */
+    private static final int INITIAL_CAPACITY = 256;
 
-    /** Replies up to this many bytes are not counted: the number of connections limits them. */
-    private static final int SMALL = 4 << 10;
+    /**
+     * A buffer up to this many bytes is not charged to the memory budget, because the connection limit already bounds
+     * it.
+     */
+    private static final int UNCHARGED_BYTES = 4 << 10;
 
-    /** A long reply is in pages, for the reason that {@link ChunkedBytes} gives. The first page grows to this size. */
+    /**
+     * The size of one page of the buffer, in bytes. Like {@link ChunkedBytes}, the buffer avoids very large arrays. The
+     * first page starts small, and grows to this size.
+     */
     private static final int PAGE = 64 << 10;
 
     private final MemoryBudget.Account memory;
-    private byte[][] pages = {new byte[KEPT]};
-    private int capacity = KEPT;
+    private byte[][] pages = {new byte[INITIAL_CAPACITY]};
+    private int capacity = INITIAL_CAPACITY;
     private int size;
     private int protocol = 2;
 
-    /** @param memory counts large replies */
+    /**
+     * Creates an empty buffer for RESP2.
+     *
+     * @param memory is charged for the buffer while it is large
+     */
     RedisReply(MemoryBudget.Account memory) {
         this.memory = memory;
     }
 
-    /** Version of the protocol: 2 or 3. */
+    /** Returns the RESP version: 2 or 3. */
     int protocol() {
         return protocol;
     }
@@ -52,12 +63,12 @@ final class RedisReply {
         return size;
     }
 
-    /** Removes everything behind a size. */
+    /** Discards all bytes from offset {@code to} onwards. */
     void truncate(int to) {
         size = to;
     }
 
-    /** Removes everything behind a place, and returns it. */
+    /** Removes all bytes from offset {@code from} onwards, and returns them. */
     ChunkedBytes.Stream cut(int from) {
         ChunkedBytes rest = new ChunkedBytes();
         for (int at = from; at < size; at = from + rest.length()) {
@@ -68,8 +79,8 @@ final class RedisReply {
     }
 
     /**
-     * Appends the next bytes of what was {@link #cut}. It says what was committed, so it never fails for lack of
-     * memory.
+     * Appends the next {@code length} bytes that {@link #cut} removed. They report committed writes, so they are
+     * appended even if the memory budget is exhausted.
      */
     void restore(ChunkedBytes.Stream cut, int length) {
         Objects.checkFromIndexSize(0, length, cut.available());
@@ -79,72 +90,76 @@ final class RedisReply {
         }
     }
 
-    /** Lets {@code head} write a few bytes, and moves them to an earlier place. */
-    void insert(int place, Runnable head) {
+    /**
+     * Inserts at {@code offset} the few bytes that {@code head} appends, such as the header of an array whose length
+     * was not known in advance.
+     */
+    void insert(int offset, Runnable head) {
         int end = size;
         head.run();
         byte[] written = cut(end).readAllBytes();
-        for (int at = end - 1; at >= place; at--) {
+        for (int at = end - 1; at >= offset; at--) {
             set(at + written.length, get(at));
         }
-        size = place;
+        size = offset;
         raw(written);
         size = end + written.length;
     }
 
-    /** Whether an array begins at this place. */
-    boolean isArrayAt(int place) {
-        return place + 1 < size && get(place) == '*' && get(place + 1) != '-';
+    /** Returns whether a non-null array begins at the given offset. */
+    boolean isArrayAt(int offset) {
+        return offset + 1 < size && get(offset) == '*' && get(offset + 1) != '-';
     }
 
-    private byte get(int place) {
-        return pages[place / PAGE][place % PAGE];
+    private byte get(int offset) {
+        return pages[offset / PAGE][offset % PAGE];
     }
 
-    private void set(int place, int value) {
-        pages[place / PAGE][place % PAGE] = (byte) value;
+    private void set(int offset, int value) {
+        pages[offset / PAGE][offset % PAGE] = (byte) value;
     }
 
-    /** The reply, without a copy. */
+    /** Returns buffers that wrap the content without copying it. */
     ByteBuffer[] buffers() {
         ByteBuffer[] buffers = new ByteBuffer[(size + PAGE - 1) / PAGE];
         Arrays.setAll(buffers, page -> ByteBuffer.wrap(pages[page], 0, Math.min(PAGE, size - page * PAGE)));
         return buffers;
     }
 
-    /** Forgets everything, because it was sent or never will be. */
+    /** Empties the buffer, and releases its memory if it is large. */
     void clear() {
-        if (capacity > SMALL) {
-            pages = new byte[][] {new byte[KEPT]};
-            capacity = KEPT;
+        if (capacity > UNCHARGED_BYTES) {
+            pages = new byte[][] {new byte[INITIAL_CAPACITY]};
+            capacity = INITIAL_CAPACITY;
             memory.close();
         }
         size = 0;
     }
 
     /**
-     * Makes room for more bytes.
+     * Ensures capacity for {@code more} additional bytes.
      *
-     * @throws StoreException if the server has no memory for them
+     * @throws StoreException if the memory budget cannot provide them
      */
     void reserve(int more) {
         grow(more, false);
     }
 
-    private void grow(int more, boolean always) {
+    private void grow(int more, boolean ignoreBudget) {
         if (capacity - size >= more) {
             return;
         }
         long length = inPages(Math.max((long) size + more, Math.min(PAGE, 2L * capacity)));
-        if (length > SMALL && (length > Integer.MAX_VALUE - PAGE || !memory.tryTake(length - memory.held()))) {
-            if (!always) {
-                boolean later = memory.canEverHold(length);
+        if (length > UNCHARGED_BYTES
+                && (length > Integer.MAX_VALUE - PAGE || !memory.tryTake(length - memory.held()))) {
+            if (!ignoreBudget) {
+                boolean fitsLater = memory.canEverHold(length);
                 throw new StoreException(
-                        later ? ErrorCode.BUSY : ErrorCode.TOO_LARGE,
-                        "there is not enough memory for such a large answer" + (later ? " now" : "")
+                        fitsLater ? ErrorCode.BUSY : ErrorCode.TOO_LARGE,
+                        "there is not enough memory for such a large answer" + (fitsLater ? " now" : "")
                                 + ": ask for less at once, for example with SCAN");
             }
-            length = inPages((long) size + more + SMALL);
+            length = inPages((long) size + more + UNCHARGED_BYTES);
         }
         capacity = (int) length;
         if (pages[0].length < PAGE) {
@@ -195,7 +210,7 @@ final class RedisReply {
         }
     }
 
-    /** A short text such as {@code OK}. */
+    /** Appends a simple string, such as {@code OK}. */
     RedisReply status(String text) {
         line('+', text);
         return this;
@@ -205,7 +220,10 @@ final class RedisReply {
         return status("OK");
     }
 
-    /** An error: a code in capital letters, and what is wrong. */
+    /**
+     * Appends an error, whose text is an upper-case code followed by a message. It succeeds even if the memory budget
+     * is exhausted.
+     */
     RedisReply error(String text) {
         byte[] utf8 = text.replace('\r', ' ').replace('\n', ' ').getBytes(StandardCharsets.UTF_8);
         grow(utf8.length + 3, true);
@@ -231,12 +249,12 @@ final class RedisReply {
         return bulk(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** A value, or {@link #none} for null. */
+    /** Appends a bulk string, or a null reply if {@code value} is null. */
     RedisReply value(byte @Nullable [] value) {
         return value == null ? none() : bulk(value);
     }
 
-    /** A long text for people. */
+    /** Appends human-readable text: a verbatim string in RESP3, and a bulk string in RESP2. */
     RedisReply text(String text) {
         if (protocol == 2) {
             return bulk(text);
@@ -247,35 +265,40 @@ final class RedisReply {
         return raw(new byte[] {'\r', '\n'});
     }
 
-    /** No value. */
+    /** Appends a null reply, which is the null bulk string in RESP2. */
     RedisReply none() {
         return protocol == 2 ? raw(new byte[] {'$', '-', '1', '\r', '\n'}) : raw(new byte[] {'_', '\r', '\n'});
     }
 
-    /** No array. */
+    /** Appends a null reply, which is the null array in RESP2. */
     RedisReply noArray() {
         return protocol == 2 ? raw(new byte[] {'*', '-', '1', '\r', '\n'}) : none();
     }
 
-    /** Begins an array; its elements follow. */
+    /** Appends the header of an array. The caller then appends {@code count} elements. */
     RedisReply array(int count) {
         line('*', count);
         return this;
     }
 
-    /** Begins a set; its elements follow. */
+    /** Appends the header of a set, which is an array in RESP2. The caller then appends {@code count} elements. */
     RedisReply set(int count) {
         line(protocol == 2 ? '*' : '~', count);
         return this;
     }
 
-    /** Begins a map; keys and values follow in turn. */
+    /**
+     * Appends the header of a map, which is a flat array in RESP2. The caller then appends {@code count} pairs of key
+     * and value.
+     */
     RedisReply map(int count) {
         line(protocol == 2 ? '*' : '%', protocol == 2 ? 2L * count : count);
         return this;
     }
 
-    /** Begins a message that the client did not ask for; its elements follow. */
+    /**
+     * Appends the header of a push message, which is an array in RESP2. The caller then appends {@code count} elements.
+     */
     RedisReply push(int count) {
         line(protocol == 2 ? '*' : '>', count);
         return this;

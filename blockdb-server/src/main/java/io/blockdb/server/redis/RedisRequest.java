@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A command as a client sent it: its name and its arguments.
+ * A Redis command as the client sent it: a list of <i>words</i>, which are the command's name and its arguments.
  *
- * <p>Threading: immutable. The arrays are not copied.
+ * <p>Threading: immutable. The arrays are not copied, so callers must not modify them.
  */
 final class RedisRequest {
-    /** What a word takes in memory beside its bytes. */
+    /** The approximate memory of a word in addition to its content, in bytes. */
     static final int WORD_OVERHEAD = 32;
 
     private static final int DIGITS_MAX = 20;
@@ -23,7 +23,11 @@ final class RedisRequest {
     private final String name;
     private final long bytes;
 
-    /** @param words at least one */
+    /**
+     * Wraps the words of a command.
+     *
+     * @param words the name and the arguments; must not be empty
+     */
     RedisRequest(byte[][] words) {
         this.words = words;
         this.name = new String(words[0], 0, Math.min(words[0].length, SHOWN_MAX), ISO_8859_1).toLowerCase(Locale.ROOT);
@@ -38,86 +42,86 @@ final class RedisRequest {
         return new String(bytes, ISO_8859_1);
     }
 
-    /** The name in lower case. */
+    /** Returns the command's name in lower case. */
     String name() {
         return name;
     }
 
-    /** Number of words, including the name. */
+    /** Returns the number of words: the arguments, plus one for the command's name. */
     int size() {
         return words.length;
     }
 
-    /** The bytes of all words. */
+    /** Returns the total length of the name and the arguments, in bytes. */
     long bytes() {
         return bytes;
     }
 
-    /** About how many bytes of memory it takes, with the objects that hold it. */
+    /** Returns the request's approximate heap size in bytes, including object overhead. */
     long memory() {
         return bytes + (long) WORD_OVERHEAD * (words.length + 4);
     }
 
-    /** The beginning of a word, for an error reply. */
+    /** Returns at most the first 128 bytes of the word at {@code index} as UTF-8, for quoting in an error reply. */
     String shown(int index) {
         return new String(words[index], 0, Math.min(words[index].length, SHOWN_MAX), UTF_8);
     }
 
-    /** A word; the name is word 0. */
+    /** Returns the word at {@code index}. The command's name is at 0, and its first argument at 1. */
     byte[] at(int index) {
         return words[index];
     }
 
-    /** A word as text, with one character for each byte. */
+    /** Returns the word at {@code index} decoded as ISO 8859-1, so that each byte is one character. */
     String latin(int index) {
         return latin(words[index]);
     }
 
-    /** A word as text. */
+    /** Returns the word at {@code index} decoded as UTF-8. */
     String text(int index) {
         return new String(words[index], UTF_8);
     }
 
-    /** Whether a word is this one, in upper or lower case. */
+    /** Returns whether the word at {@code index} equals {@code word}, ignoring case. */
     boolean is(int index, String word) {
         return words[index].length == word.length() && latin(words[index]).equalsIgnoreCase(word);
     }
 
-    /** The words from an index on. */
+    /** Returns a view of the words from {@code index} to the end. */
     List<byte[]> from(int index) {
         return Arrays.asList(words).subList(index, words.length);
     }
 
     /**
-     * A word as a number.
+     * Parses the word at {@code index} as a signed 64-bit integer.
      *
-     * @throws CommandException if it is none
+     * @throws CommandException if it is not one
      */
     long number(int index) {
         return number(words[index], CommandException.NOT_AN_INTEGER);
     }
 
     /**
-     * Text as a signed number of 64 bits, written as Redis writes it: without plus sign, spaces and leading zeros.
+     * Parses a signed 64-bit integer as strictly as Redis does: without a plus sign, spaces or leading zeros.
      *
-     * @param otherwise the error reply if it is none
+     * @param errorReply the message of the {@link CommandException} that is thrown for invalid text
      */
-    static long number(byte[] text, String otherwise) {
+    static long number(byte[] text, String errorReply) {
         boolean negative = text.length > 1 && text[0] == '-';
         int first = negative ? 1 : 0;
         boolean zero = text.length == 1 && text[0] == '0';
         if (text.length == 0 || text.length > DIGITS_MAX || (text[first] == '0' && !zero)) {
-            throw new CommandException(otherwise);
+            throw new CommandException(errorReply);
         }
         for (int i = first; i < text.length; i++) {
             if (text[i] < '0' || text[i] > '9') {
-                throw new CommandException(otherwise);
+                throw new CommandException(errorReply);
             }
         }
         try {
             return Long.parseLong(latin(text));
         } catch (NumberFormatException e) {
-            throw new CommandException(otherwise);
+            throw new CommandException(errorReply);
         }
     }
 }

@@ -6,69 +6,76 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Splits the bytes of a connection into commands: arrays of bulk strings, or lines that somebody types. What is not
- * complete yet is kept, and nothing else, so that an idle connection takes no memory.
+ * An incremental parser that splits a connection's input into Redis commands, which are arrays of bulk strings or
+ * inline commands. It retains only unparsed input, so an idle connection holds no buffer.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: used by one thread at a time.
  */
 final class RedisRequestReader {
-    /** The longest line: a typed command, or the head of an array or a string. */
+    /** The maximum length in bytes of an inline command, or of the header line of an array or bulk string. */
     static final int LINE_MAX = 64 << 10;
 
-    /** The most words of a command. */
+    /** The maximum number of words (name and arguments) in a command. */
     static final int WORDS_MAX = 1 << 20;
 
-    /** What a client may send before it has authenticated. */
-    private static final int EARLY_WORDS_MAX = 10;
+    /** The maximum number of words in a command from a client that has not authenticated. */
+    private static final int UNAUTHENTICATED_WORDS_MAX = 10;
 
-    private static final int EARLY_BYTES_MAX = 16 << 10;
+    private static final int UNAUTHENTICATED_BYTES_MAX = 16 << 10;
     private static final byte[] NOTHING = {};
 
     private final int bytesMax;
 
     private byte[] source = NOTHING;
-    private int at;
+    private int position;
     private int end;
-    /** Whether {@link #source} belongs to the caller, who will use it for other connections. */
+    /** Whether {@link #source} is the caller's read buffer, which will be reused for other connections. */
     private boolean borrowed;
 
     private List<byte[]> words = new ArrayList<>(4);
-    /** Words of the current array that are missing; 0: there is no current array. */
-    private int missing;
-    /** Length of the next word; -1: not read yet. */
+    /** How many words of the current array are still to be read, or 0 between commands. */
+    private int remainingWords;
+    /** The length of the next bulk string in bytes, or -1 if its header has not been read. */
     private int length = -1;
 
-    /** Bytes of the current command's words. */
+    /** The total length of the current command's words read so far, in bytes. */
     private long bytes;
 
-    private boolean early;
+    private boolean unauthenticated;
 
-    /** @param bytesMax the most bytes of a command */
+    /**
+     * Creates a reader without input.
+     *
+     * @param bytesMax the maximum total length of a command's words, in bytes
+     */
     RedisRequestReader(int bytesMax) {
         this.bytesMax = bytesMax;
     }
 
-    /** Sets whether the client still has to authenticate. Until then, only short commands are read. */
+    /** Sets whether the stricter size limits for unauthenticated clients apply. */
     void limitToEarly(boolean limited) {
-        this.early = limited;
+        this.unauthenticated = limited;
     }
 
-    /** Adds bytes that were received. The array is used until {@link #keep} is called. */
+    /**
+     * Appends the first {@code count} bytes of {@code received} to the input. The reader may refer to the array until
+     * {@link #keep} is called.
+     */
     void add(byte[] received, int count) {
-        if (at == end) {
+        if (position == end) {
             source = received;
-            at = 0;
+            position = 0;
             end = count;
             borrowed = true;
             return;
         }
-        int left = end - at;
+        int left = end - position;
         if (borrowed || source.length - end < count) {
-            // Doubles, so that a long value is not copied for each part that arrives.
+            // Grow by doubling, so that a long value is not copied again for each chunk that arrives.
             byte[] larger = new byte[Math.max(left + count, Math.min(2 * left, left + expected()))];
-            System.arraycopy(source, at, larger, 0, left);
+            System.arraycopy(source, position, larger, 0, left);
             source = larger;
-            at = 0;
+            position = 0;
             end = left;
             borrowed = false;
         }
@@ -80,60 +87,62 @@ final class RedisRequestReader {
         return Math.max(0, length) + LINE_MAX;
     }
 
-    /** Copies what is left, so that the array given to {@link #add} can be used for something else. */
+    /**
+     * Copies the unparsed input if necessary, so that the caller can reuse the array that it passed to {@link #add}.
+     */
     void keep() {
-        if (at == end) {
+        if (position == end) {
             source = NOTHING;
-            at = 0;
+            position = 0;
             end = 0;
             borrowed = false;
-        } else if (borrowed || (at > LINE_MAX && at > end - at)) {
-            source = Arrays.copyOfRange(source, at, end);
-            end -= at;
-            at = 0;
+        } else if (borrowed || (position > LINE_MAX && position > end - position)) {
+            source = Arrays.copyOfRange(source, position, end);
+            end -= position;
+            position = 0;
             borrowed = false;
         }
     }
 
-    /** Drops what is left. */
+    /** Discards the unparsed input and the words of an incomplete command. */
     void clear() {
-        at = end;
+        position = end;
         words = new ArrayList<>(0);
         bytes = 0;
         keep();
     }
 
-    /** Whether a command has begun that is not complete. */
+    /** Returns whether the reader has unparsed input, or is in the middle of a command. */
     boolean isWithin() {
-        return at < end || missing > 0;
+        return position < end || remainingWords > 0;
     }
 
-    /** Bytes of memory that the incomplete command takes. */
+    /** Returns the memory of the input buffer and the incomplete command, in bytes. */
     long held() {
         return source.length + bytes + (long) RedisRequest.WORD_OVERHEAD * words.size();
     }
 
     /**
-     * The next command; null if it is not complete.
+     * Parses the next command, or returns null if it has not arrived completely.
      *
-     * @throws ProtocolException if the bytes are no command, or exceed a limit
+     * @throws ProtocolException if the input is malformed, or exceeds a limit
      */
     @Nullable
     RedisRequest next() throws ProtocolException {
         while (true) {
-            if (missing == 0) {
-                if (at == end) {
+            if (remainingWords == 0) {
+                if (position == end) {
                     return null;
                 }
-                if (source[at] != '*') {
+                if (source[position] != '*') {
                     int lineEnd = lineEnd("too big inline request");
                     if (lineEnd < 0) {
                         return null;
                     }
-                    byte[][] typed = InlineCommandParser.split(source, at, lineEnd);
-                    at = lineEnd + 1;
-                    if (typed.length > 0) {
-                        return new RedisRequest(typed);
+                    byte[][] inline = InlineCommandParser.split(source, position, lineEnd);
+                    position = lineEnd + 1;
+                    if (inline.length > 0) {
+                        return new RedisRequest(inline);
                     }
                     continue;
                 }
@@ -146,16 +155,16 @@ final class RedisRequestReader {
                     throw new ProtocolException(
                             "invalid multibulk length: a command has at most " + WORDS_MAX + " words");
                 }
-                if (early && count > EARLY_WORDS_MAX) {
+                if (unauthenticated && count > UNAUTHENTICATED_WORDS_MAX) {
                     throw new ProtocolException("unauthenticated multibulk length");
                 }
-                missing = (int) Math.max(0, count);
+                remainingWords = (int) Math.max(0, count);
                 continue;
             }
             if (!word()) {
                 return null;
             }
-            if (--missing == 0) {
+            if (--remainingWords == 0) {
                 RedisRequest complete = new RedisRequest(words.toArray(new byte[0][]));
                 words = new ArrayList<>(4);
                 bytes = 0;
@@ -164,14 +173,14 @@ final class RedisRequestReader {
         }
     }
 
-    /** Reads the next word of an array. Returns false if it is not complete. */
+    /** Reads the next bulk string of the current array. Returns false if it has not arrived completely. */
     private boolean word() throws ProtocolException {
         if (length < 0) {
-            if (at == end) {
+            if (position == end) {
                 return false;
             }
-            if (source[at] != '$') {
-                throw new ProtocolException("expected '$', got '" + shown(source[at]) + "'");
+            if (source[position] != '$') {
+                throw new ProtocolException("expected '$', got '" + shown(source[position]) + "'");
             }
             int lineEnd = lineEnd("too big bulk count string");
             if (lineEnd < 0) {
@@ -182,16 +191,16 @@ final class RedisRequestReader {
                 throw new ProtocolException(
                         "invalid bulk length: a command has at most " + bytesMax + " bytes (limits.body_size)");
             }
-            if (early && announced > EARLY_BYTES_MAX) {
+            if (unauthenticated && announced > UNAUTHENTICATED_BYTES_MAX) {
                 throw new ProtocolException("unauthenticated bulk length");
             }
             length = (int) announced;
         }
-        if (end - at < length + 2) {
+        if (end - position < length + 2) {
             return false;
         }
-        words.add(Arrays.copyOfRange(source, at, at + length));
-        at += length + 2;
+        words.add(Arrays.copyOfRange(source, position, position + length));
+        position += length + 2;
         bytes += length;
         length = -1;
         return true;
@@ -201,28 +210,28 @@ final class RedisRequestReader {
         return character > ' ' && character < 127 ? String.valueOf((char) character) : "\\x%02x".formatted(character);
     }
 
-    /** Index of the line feed that ends the current line; -1 if it has not arrived. */
+    /** Returns the index of the line feed that ends the current line, or -1 if it has not arrived. */
     private int lineEnd(String tooLong) throws ProtocolException {
-        for (int i = at; i < end; i++) {
+        for (int i = position; i < end; i++) {
             if (source[i] == '\n') {
                 return i;
             }
         }
-        if (end - at > LINE_MAX) {
+        if (end - position > LINE_MAX) {
             throw new ProtocolException(tooLong);
         }
         return -1;
     }
 
-    /** The number between the first character of a line and its end. Moves behind the line. */
-    private long number(int lineEnd, String otherwise) throws ProtocolException {
-        int to = lineEnd > at && source[lineEnd - 1] == '\r' ? lineEnd - 1 : lineEnd;
+    /** Parses the integer in a header line such as {@code *3} or {@code $5}, and advances past the line. */
+    private long number(int lineEnd, String errorMessage) throws ProtocolException {
+        int to = lineEnd > position && source[lineEnd - 1] == '\r' ? lineEnd - 1 : lineEnd;
         try {
-            long number = RedisRequest.number(Arrays.copyOfRange(source, at + 1, to), "");
-            at = lineEnd + 1;
+            long number = RedisRequest.number(Arrays.copyOfRange(source, position + 1, to), "");
+            position = lineEnd + 1;
             return number;
         } catch (CommandException e) {
-            throw new ProtocolException(otherwise);
+            throw new ProtocolException(errorMessage);
         }
     }
 }

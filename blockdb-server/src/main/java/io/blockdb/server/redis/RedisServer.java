@@ -49,13 +49,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves a node to clients of Redis.
+ * The listener for the Redis protocol. It serves a node's data on its own port, with a separate Jetty server and thread
+ * pool.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class RedisServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RedisServer.class);
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final long SHUTDOWN_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
     private static final int ACCEPT_QUEUE = 1024;
 
     private final Server server;
@@ -83,11 +84,11 @@ public final class RedisServer implements AutoCloseable {
     }
 
     /**
-     * Starts to listen.
+     * Opens the port, and starts serving the node.
      *
-     * @param certificates the certificates for TLS; null: no TLS
-     * @param version the server's version
-     * @param joins makes the server join the cluster of a member, for {@code CLUSTERJOIN}
+     * @param certificates the TLS certificates, or null for plain TCP
+     * @param version the BlockDB version, which {@code INFO} reports
+     * @param joins makes this server join the cluster of the member at a given HTTP address, for {@code CLUSTERJOIN}
      * @throws IOException if the address is in use, or does not belong to this machine
      */
     public static RedisServer start(
@@ -149,7 +150,10 @@ public final class RedisServer implements AutoCloseable {
         return redis;
     }
 
-    /** Serves a node from now on. Clients of the previous one are disconnected after their current command. */
+    /**
+     * Serves the given node to new connections. Clients of the previous node are disconnected after their current
+     * command.
+     */
     public void serve(Node node, CallerAuthenticator authenticator, MemoryBudget memory, Metrics metrics) {
         InfoCommand info = new InfoCommand(
                 version,
@@ -165,7 +169,7 @@ public final class RedisServer implements AutoCloseable {
                         SessionCommands.all(),
                         PubSubCommands.all()));
         LongAdder received = new LongAdder();
-        // Commands that take long leave threads for the others.
+        // Limit slow commands to half of the pool and scans to a quarter, so that threads remain for other commands.
         int threads = config.get(ServerSettings.THREADS_MAX);
         Executor workers = new WriteResponseExecutor(server.getThreadPool(), Math.max(1, threads / 2));
         Executor scanners = new WriteResponseExecutor(server.getThreadPool(), Math.max(1, threads / 4));
@@ -188,7 +192,7 @@ public final class RedisServer implements AutoCloseable {
         factory.use(services);
     }
 
-    /** Lets the system notice clients that are gone, because idle ones may stay connected for any time. */
+    /** Enables TCP keep-alive to detect dead clients, because idle connections have no timeout. */
     private static void keepAlive(Socket socket) {
         try {
             socket.setKeepAlive(true);
@@ -197,7 +201,10 @@ public final class RedisServer implements AutoCloseable {
         }
     }
 
-    /** The end of a connection, which knows its selector. */
+    /**
+     * A socket endpoint that exposes its selector, so that all connections of a selector can share one
+     * {@link RedisWriteBatcher}.
+     */
     private static final class SelectorEndPoint extends SlicingEndPoint {
         final ManagedSelector selector;
 
@@ -210,25 +217,25 @@ public final class RedisServer implements AutoCloseable {
             if (endPoint instanceof SslConnection.SslEndPoint encrypted) {
                 return selectorOf(encrypted.getSslConnection().getEndPoint());
             }
-            if (endPoint instanceof SelectorEndPoint place) {
-                return place.selector;
+            if (endPoint instanceof SelectorEndPoint selectorEndPoint) {
+                return selectorEndPoint.selector;
             }
             throw new IllegalStateException("a connection of another kind: " + endPoint);
         }
     }
 
-    /** Makes the connections. */
+    /** Creates a {@link RedisConnection} for each accepted socket, and tracks the open ones. */
     private static final class Factory extends AbstractConnectionFactory {
-        private final Executor answers;
+        private final Executor continuations;
         private final AtomicLong ids = new AtomicLong();
         private final Set<RedisConnection> open = ConcurrentHashMap.newKeySet();
-        private final Map<ManagedSelector, RedisWriteBatcher> gatherings = new ConcurrentHashMap<>();
+        private final Map<ManagedSelector, RedisWriteBatcher> batchers = new ConcurrentHashMap<>();
 
         private @Nullable RedisServices current;
 
-        Factory(Executor answers) {
+        Factory(Executor continuations) {
             super("redis");
-            this.answers = answers;
+            this.continuations = continuations;
         }
 
         synchronized void use(RedisServices services) {
@@ -247,8 +254,8 @@ public final class RedisServer implements AutoCloseable {
             }
             RedisClientState client = new RedisClientState(services, ids.incrementAndGet(), address, source);
             RedisWriteBatcher batcher =
-                    gatherings.computeIfAbsent(SelectorEndPoint.selectorOf(endPoint), RedisWriteBatcher::new);
-            RedisConnection connection = new RedisConnection(services, endPoint, client, batcher, answers);
+                    batchers.computeIfAbsent(SelectorEndPoint.selectorOf(endPoint), RedisWriteBatcher::new);
+            RedisConnection connection = new RedisConnection(services, endPoint, client, batcher, continuations);
             open.add(connection);
             connection.addEventListener(new org.eclipse.jetty.io.Connection.Listener() {
                 @Override
@@ -260,19 +267,19 @@ public final class RedisServer implements AutoCloseable {
         }
     }
 
-    /** The port that the server listens on. */
+    /** Returns the local port that the server listens on. */
     public int port() {
         return connector.getLocalPort();
     }
 
-    /** Uses other certificates for new connections. */
+    /** Replaces the TLS certificates for new connections. Does nothing without TLS. */
     public void replaceCertificates(Certificates certificates) {
         if (tls != null) {
             tls.replace(certificates);
         }
     }
 
-    /** Stops accepting connections, finishes the commands in progress, and closes. */
+    /** Stops accepting connections, waits up to the shutdown timeout for running commands, and stops the server. */
     @Override
     public void close() {
         long begun = System.nanoTime();
@@ -281,7 +288,7 @@ public final class RedisServer implements AutoCloseable {
         while (!factory.open.isEmpty()
                 && System.nanoTime() - begun
                         < config.get(ServerSettings.SHUTDOWN_TIMEOUT).toNanos()) {
-            LockSupport.parkNanos(LOOK_NANOS);
+            LockSupport.parkNanos(SHUTDOWN_POLL_NANOS);
         }
         try {
             server.stop();

@@ -11,18 +11,18 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * What all clients share.
+ * The components that all Redis connections to one node share.
  *
- * @param node says how the server is; the data is behind the gate
- * @param gate authenticates clients
- * @param config the settings
- * @param tables the tables of the numbered databases
- * @param channels passes on messages
- * @param memory what the clients of all protocols may take together
- * @param commands all commands by name
- * @param workers runs what waits
- * @param scanners runs what may compute until its deadline, so that it cannot take all workers
- * @param received counts commands
+ * @param node provides the node's status and clock. Data is accessed only through the guards from {@code gate}
+ * @param gate authenticates clients, and creates their access guards
+ * @param config the server's settings
+ * @param tables the tables that store the numbered databases
+ * @param channels the pub/sub subscriptions
+ * @param memory the memory budget, which the clients of all protocols share
+ * @param commands all commands, by lower-case name
+ * @param workers runs commands that may block
+ * @param scanners runs commands that may compute until their deadline, so that these cannot occupy all workers
+ * @param received counts the commands received
  */
 record RedisServices(
         Node node,
@@ -35,7 +35,7 @@ record RedisServices(
         Executor workers,
         Executor scanners,
         LongAdder received) {
-    /** The deadline of a command that begins now. */
+    /** Returns the deadline for a command that starts now, according to the request timeout. */
     Deadline deadline() {
         return new Deadline(config.get(ServerSettings.REQUEST_TIMEOUT));
     }

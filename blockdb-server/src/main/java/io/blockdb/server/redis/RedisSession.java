@@ -15,23 +15,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the commands of one client, in order, and holds what they leave behind.
+ * Dispatches one Redis client's commands in order, and holds its session state: the selected database, the
+ * {@code MULTI} queue and the subscriptions.
  *
- * <p>Threading: the turns of the connection, or the thread that runs a command for it.
+ * <p>Threading: not thread-safe. Used by one thread at a time: the connection's {@link ConnectionExecutor}, or a pool
+ * thread that runs a command while the connection is paused.
  */
 final class RedisSession {
     private static final Logger LOG = LoggerFactory.getLogger(RedisSession.class);
 
-    /** A larger command would hold up the other clients of a selector. */
+    /**
+     * The memory in bytes above which a control command runs on a worker thread, so that it does not delay the
+     * selector's other clients.
+     */
     private static final int QUICK_BYTES = 64 << 10;
 
-    /** Commands for a client that has not authenticated. */
+    /** The commands that a client may send before it has authenticated. */
     private static final Set<String> OPEN = Set.of("auth", "hello", "quit", "reset");
 
-    /** Commands that {@code MULTI} does not put off. */
+    /** The commands that run immediately after {@code MULTI}, instead of being queued. */
     private static final Set<String> NOT_QUEUED = Set.of("exec", "discard", "multi", "watch", "quit", "reset");
 
-    /** Commands for a client that waits for messages in version 2 of the protocol. */
+    /** The commands that a RESP2 client may send while it has subscriptions. */
     private static final Set<String> WITH_SUBSCRIPTIONS =
             Set.of("subscribe", "psubscribe", "unsubscribe", "punsubscribe", "ping", "quit", "reset");
 
@@ -48,8 +53,10 @@ final class RedisSession {
     private int database;
 
     /**
-     * @param batcher commits plain writes
-     * @param connection sends messages, and is closed when the client says so
+     * Creates the session of a new connection.
+     *
+     * @param batcher merges the blind writes of all clients on the same selector
+     * @param connection the connection that delivers pub/sub messages, and that {@code QUIT} closes
      */
     RedisSession(
             RedisServices services,
@@ -87,7 +94,7 @@ final class RedisSession {
         return subscriber;
     }
 
-    /** The number of the database in use. */
+    /** Returns the number of the database that {@code SELECT} has chosen. */
     int database() {
         return database;
     }
@@ -96,26 +103,35 @@ final class RedisSession {
         this.database = number;
     }
 
-    /** The table that the next command uses. */
+    /** Returns the table for the next command. Within {@code MULTI}, it reflects any queued {@code SELECT}. */
     TableName table() {
         return multi.isOpen() ? multi.table() : RedisTables.of(database);
     }
 
-    /** Whether the client can only get messages, because it could not tell them from replies. */
+    /**
+     * Returns whether the client is in RESP2's subscriber mode. Most commands are rejected in that mode, because their
+     * replies could not be distinguished from pub/sub messages.
+     */
     boolean onlyListens() {
         return reply.protocol() == 2 && subscriber.count() > 0;
     }
 
-    /** Called when the client has sent more. */
+    /**
+     * Notes that new input has arrived: checks the client's credentials again, and makes the next read linearisable.
+     */
     void received() {
         runner.received();
         client.renew();
     }
 
-    /** Runs a command. The future completes when its reply is written; it never fails. */
+    /**
+     * Runs a command. The future completes when the reply is in the reply buffer. It never fails, because failures
+     * become error replies.
+     */
     CompletableFuture<?> run(RedisRequest request) {
         if (request.name().equals("post") || request.name().equals("host:")) {
-            // A web page can have a browser send commands to this port, hidden in the body of a request.
+            // Guard against cross-protocol attacks: a web page can make a browser send commands to this port in an HTTP
+            // body.
             LOG.warn("Connection of {} closed: it sends HTTP to the port for Redis", client.address());
             quit();
             return RedisCommandRunner.DONE;
@@ -128,7 +144,7 @@ final class RedisSession {
             runner.readAgain();
         }
         RedisCall call = command == null ? null : new RedisCall(command, request, table());
-        if (call != null && isGathered(call)) {
+        if (call != null && tryPipelineWrite(call)) {
             return RedisCommandRunner.DONE;
         }
         if (!writes.isEmpty()) {
@@ -158,7 +174,7 @@ final class RedisSession {
                 });
     }
 
-    private boolean isGathered(RedisCall call) {
+    private boolean tryPipelineWrite(RedisCall call) {
         try {
             return call.isBlind()
                     && call.command().fits(call.request())
@@ -166,11 +182,14 @@ final class RedisSession {
                     && !onlyListens()
                     && writes.add(call);
         } catch (IOException | RuntimeException e) {
-            return false; // It is run alone, and gets its error after the replies before it.
+            return false; // The command then runs on its own, and reports its error in order.
         }
     }
 
-    /** Queues or starts a command, unless the client may not send it now. */
+    /**
+     * Checks that the client may send the command now, and then queues it for {@code EXEC} or starts it. A null
+     * {@code call} is an unknown command.
+     */
     private CompletableFuture<?> admit(@Nullable RedisCall call, RedisRequest request) throws IOException {
         try {
             if (call == null) {
@@ -188,7 +207,7 @@ final class RedisSession {
                         + "(P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
             }
             if (multi.isOpen() && !NOT_QUEUED.contains(name)) {
-                check(call);
+                checkPermissions(call);
                 multi.add(call);
                 reply.status("QUEUED");
                 return RedisCommandRunner.DONE;
@@ -204,9 +223,10 @@ final class RedisSession {
     }
 
     /**
-     * Fails if the client lacks the rights for a command that is put off. The store checks them again when it is run.
+     * Throws if the client lacks the permissions for a command of a transaction. The store checks them again when the
+     * command runs.
      */
-    private void check(RedisCall call) throws IOException {
+    private void checkPermissions(RedisCall call) throws IOException {
         if (call.is("publish")) {
             client.store().check(PubSubChannels.TABLE, true);
         }
@@ -218,10 +238,10 @@ final class RedisSession {
         }
     }
 
-    /** Discards a transaction because its {@code EXEC} is refused. */
-    private CommandException aborted(Exception refusal) {
+    /** Discards the transaction whose {@code EXEC} was rejected, and returns the {@code EXECABORT} error for it. */
+    private CommandException aborted(Exception cause) {
         multi.discard();
-        String why = client.explain("exec", refusal);
+        String why = client.explain("exec", cause);
         return new CommandException(
                 "EXECABORT Transaction discarded because of: " + (why.startsWith("ERR ") ? why.substring(4) : why));
     }
@@ -244,14 +264,15 @@ final class RedisSession {
             return execute();
         }
         if (call.is("watch") && !multi.isOpen()) {
-            RedisCommand.Data watch = (keys, request, answer) -> {
+            RedisCommand.Data watch = (keys, request, out) -> {
                 multi.watch(keys, request);
-                answer.ok();
+                out.ok();
             };
             return runner.run(new RedisCall(command.withHandler(watch), call.request(), call.table()));
         }
         if (call.is("publish")) {
-            // This member must know of every subscriber that has lost its right before.
+            // Catch up with the leader first, so that no subscriber whose permission was already revoked gets the
+            // message.
             CompletableFuture<?> current = client.guard().confirm(Consistency.LINEARIZABLE, 0);
             return Task.after(current, executor, () -> control(call));
         }
@@ -285,7 +306,7 @@ final class RedisSession {
                     AtomicCommands work = multi.close();
                     try {
                         for (RedisCall call : work.calls()) {
-                            check(call);
+                            checkPermissions(call);
                         }
                     } catch (IOException | RuntimeException e) {
                         throw aborted(e);
@@ -296,24 +317,29 @@ final class RedisSession {
                                         .allMatch(call -> call.command().isData());
                         return complete
                                 ? CompletableFuture.completedFuture(true)
-                                : Task.later(services.workers(), () -> runOthers(work));
+                                : Task.later(services.workers(), () -> runControlCommands(work));
                     });
                 })
                 .whenComplete((done, failure) -> multi.discard());
     }
 
-    /** Runs the commands of a committed transaction that are not about keys, and puts their replies in their places. */
-    private boolean runOthers(AtomicCommands work) {
-        int[] places = Objects.requireNonNull(work.places());
-        ChunkedBytes.Stream ofKeys = reply.cut(places[0]);
+    /**
+     * Runs the control commands of a committed transaction, and merges their replies with those of the data commands,
+     * in order.
+     */
+    private boolean runControlCommands(AtomicCommands work) {
+        int[] offsets = Objects.requireNonNull(work.places());
+        ChunkedBytes.Stream dataReplies = reply.cut(offsets[0]);
         Deadline deadline = services.deadline();
-        for (int i = 0; i < places.length; i++) {
+        for (int i = 0; i < offsets.length; i++) {
             RedisCall call = work.calls().get(i);
             RedisCommand.Control control = call.command().control();
             int begin = reply.size();
             try {
                 if (control == null) {
-                    reply.restore(ofKeys, i + 1 < places.length ? places[i + 1] - places[i] : ofKeys.available());
+                    reply.restore(
+                            dataReplies,
+                            i + 1 < offsets.length ? offsets[i + 1] - offsets[i] : dataReplies.available());
                 } else {
                     deadline.run();
                     control.run(this, call.request(), reply);
@@ -326,15 +352,18 @@ final class RedisSession {
         return true;
     }
 
-    /** Commits what is under way, so that its replies can be sent. */
+    /**
+     * Commits pending pipelined writes, or logs pending reads. The future completes when the buffered replies may be
+     * sent.
+     */
     CompletableFuture<?> settle() {
         runner.readAgain();
         return writes.isEmpty() ? reads.settle() : writes.settle();
     }
 
     /**
-     * Adds the messages that have arrived to the reply. The right to get them is checked after they were published. If
-     * it is gone, the connection ends, and this returns false.
+     * Appends pending pub/sub messages to the reply buffer. The client's permission is checked after the messages were
+     * published. If the check fails, it appends an error, ends the connection and returns false.
      */
     boolean deliver() {
         if (!subscriber.hasMessages()) {
@@ -358,12 +387,12 @@ final class RedisSession {
         }
     }
 
-    /** Closes the connection when the replies are sent. */
+    /** Closes the connection once the buffered replies are sent. */
     void quit() {
         connection.end();
     }
 
-    /** As after connecting. It then holds no memory of the budget. */
+    /** Restores the state of a new connection, and releases the memory of its subscriptions, labels and transaction. */
     void reset() {
         subscriber.clear();
         client.logout();

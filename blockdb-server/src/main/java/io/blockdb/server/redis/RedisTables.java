@@ -13,20 +13,23 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
 /**
- * The tables in which Redis' numbered databases are kept: {@code redis} for 0, {@code redis-1} for 1 and so on. The
- * first write creates them, versioned and erasable.
+ * Maps Redis's numbered databases to tables: {@code redis} for 0, {@code redis-1} for 1, and so on. The first write to
+ * a database creates its table, which is versioned and erasable.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class RedisTables {
-    /** How many databases there are, as in Redis. */
+    /** The number of databases, which is Redis's default. */
     static final int COUNT = 16;
 
     private static final List<TableName> NAMES = IntStream.range(0, COUNT)
             .mapToObj(number -> TableName.of(number == 0 ? "redis" : "redis-" + number))
             .toList();
 
-    /** The tables that take writes, and whether each has a unique index. Only a table without entries can get one. */
+    /**
+     * The tables that are known to exist and be versioned, each mapped to whether it has a unique index. That can be
+     * cached, because only an empty table can get a unique index.
+     */
     private final Map<TableName, Boolean> ready = new ConcurrentHashMap<>();
 
     static TableName of(int database) {
@@ -34,9 +37,9 @@ final class RedisTables {
     }
 
     /**
-     * The number of the database that a word names.
+     * Parses the request's word at {@code index} as a database number.
      *
-     * @throws CommandException if there is none
+     * @throws CommandException if it is not an integer, or is out of range
      */
     static int number(RedisRequest request, int index) {
         long number = request.number(index);
@@ -49,7 +52,10 @@ final class RedisTables {
         return (int) number;
     }
 
-    /** The table of the database that a word names; {@code otherwise} if there is none. */
+    /**
+     * Returns the table of the database number at {@code index} in the request, or {@code otherwise} if that number is
+     * invalid.
+     */
     static TableName named(RedisRequest request, int index, TableName otherwise) {
         try {
             return of(number(request, index));
@@ -58,7 +64,10 @@ final class RedisTables {
         }
     }
 
-    /** Whether a table is known to take writes. That never changes, because a table keeps its policy. */
+    /**
+     * Returns whether {@link #prepare} has succeeded for the table. It then stays ready, because a table's policy never
+     * changes.
+     */
     boolean isReady(TableName table) {
         return ready.containsKey(table);
     }
@@ -68,7 +77,7 @@ final class RedisTables {
     }
 
     /**
-     * Creates a table unless there is one. Waits until that is committed.
+     * Makes a table ready for writes. If it does not exist, creates it and blocks until that is committed.
      *
      * @throws CommandException if the table exists and is write-once
      */

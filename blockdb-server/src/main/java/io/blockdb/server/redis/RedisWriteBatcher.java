@@ -19,43 +19,49 @@ import org.eclipse.jetty.io.ManagedSelector;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gathers the writes that a selector reads in one round, and commits them as one batch. Hundreds of small batches would
- * cost several times the processor time. The selector's thread also sends the replies, so a write passes two threads:
- * this one and the one that commits.
+ * Merges the blind writes that one selector reads from its clients in one round into a single batch. Hundreds of small
+ * batches would cost several times the CPU time. The selector thread also sends the replies, so a write involves only
+ * that thread and the one that commits.
  *
- * <p>Writes with different credentials, and of the same key, are never in one batch. They reach the ledger in the order
- * in which they came.
+ * <p>A batch never mixes credentials, and never writes a key twice. Writes reach the ledger in the order of their
+ * arrival.
  *
  * <p>A shared batch never waits for a transaction's lock, because that would delay all of its clients. The database
- * rejects it instead, at once, and each client's writes then become a batch of their own, which may wait. Until that
- * batch is answered, the same client's later writes queue behind it.
+ * rejects it immediately instead, and each client's writes are resubmitted as a separate batch, which may wait. Until
+ * that batch completes, the same client's later writes queue behind it.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class RedisWriteBatcher {
-    /** Small enough that the database commits one batch while the selector reads the next. */
+    /**
+     * The most keys to which a shared batch grows. It is small enough that the database commits one batch while the
+     * selector reads the next.
+     */
     private static final int WRITES_MAX = 256;
 
     private static final int BYTES_MAX = 1 << 20;
 
     private final ManagedSelector selector;
 
-    /** The batch that takes more writes, and that the database has not received yet; null if there is none. */
+    /** The batch that is collecting writes and is not yet submitted, or null if there is none. */
     @GuardedBy("this")
-    private @Nullable PendingBatch gathering;
+    private @Nullable PendingBatch openBatch;
 
-    /** Whether the selector will call {@link #endRound}. */
+    /** Whether a call of {@link #endRound} is scheduled on the selector. */
     @GuardedBy("this")
     private boolean flushDue;
 
-    /** For each client whose writes have left a shared batch, the future of the last one. */
+    /**
+     * For each client whose writes are being committed separately after a lock conflict, the future of its latest such
+     * write.
+     */
     @GuardedBy("this")
     private final Map<RedisClientState, CompletableFuture<?>> separated = new HashMap<>();
 
-    /** The thread that hands in a batch. */
-    private volatile @Nullable Thread writing;
+    /** The thread that is currently submitting a batch in {@link #flush}, or null. */
+    private volatile @Nullable Thread submittingThread;
 
-    /** Puts of one client that belong together, and the future of their commit. */
+    /** One client's puts that must commit atomically, and the future of their commit. */
     private record ClientWrite(
             Keyspace puts, RedisClientState client, GuardedStore store, CompletableFuture<Boolean> committed) {
         void answer(@Nullable Throwable failure) {
@@ -67,9 +73,12 @@ final class RedisWriteBatcher {
         }
     }
 
-    /** A batch that clients wait for. */
+    /** A shared batch, and the client writes that wait for its commit. */
     private static final class PendingBatch {
-        /** A retry, or a wait for a lock, would put it behind later batches. */
+        /**
+         * The merged puts. Retries are disabled, because a retry or a wait for a lock would let later batches overtake
+         * this one.
+         */
         final WriteBatch batch = new WriteBatch().withoutRetry();
 
         final List<ClientWrite> writes = new ArrayList<>();
@@ -85,58 +94,58 @@ final class RedisWriteBatcher {
             this.doubtful = doubtful;
         }
 
-        boolean takes(Keyspace part, RedisClientState client, boolean partDoubtful) {
+        boolean takes(Keyspace puts, RedisClientState client, boolean partDoubtful) {
             return credentials.equals(client.credentials())
                     && doubtful == partDoubtful
-                    && keys.size() + part.changes().size() <= WRITES_MAX
-                    && bytes + part.changedBytes() <= BYTES_MAX
-                    && Collections.disjoint(keys, part.changes().keySet());
+                    && keys.size() + puts.changes().size() <= WRITES_MAX
+                    && bytes + puts.changedBytes() <= BYTES_MAX
+                    && Collections.disjoint(keys, puts.changes().keySet());
         }
     }
 
-    /** @param selector notices the input of the clients */
+    /** Creates the batcher for all connections that {@code selector} serves. */
     RedisWriteBatcher(ManagedSelector selector) {
         this.selector = selector;
     }
 
-    /** Runs a task on the selector's thread when its round has ended. */
+    /** Runs a task on the selector thread, after it has served all connections that are currently ready. */
     void afterRound(Runnable task) {
         selector.submit(roundEnded -> task.run());
     }
 
-    /** Adds the puts that were collected to a batch, and returns it. */
-    static WriteBatch put(Keyspace part, WriteBatch batch) {
-        for (Revision put : part.changes().values()) {
+    /** Adds the puts that are buffered in {@code puts} to {@code batch}, and returns the batch. */
+    static WriteBatch put(Keyspace puts, WriteBatch batch) {
+        for (Revision put : puts.changes().values()) {
             batch.put(put.table(), put.key(), Objects.requireNonNull(put.value()), put.expiresAt());
         }
         return batch;
     }
 
     /**
-     * Adds puts that belong together.
+     * Adds one client's puts, which commit atomically. The future completes when they are committed.
      *
-     * @param doubtful whether the ledger may refuse them. Then they share a batch only with others of that kind
+     * @param doubtful whether the ledger may reject the puts. They then share a batch only with other such puts
      */
-    synchronized CompletableFuture<?> add(Keyspace part, RedisClientState client, boolean doubtful) {
-        ClientWrite write = new ClientWrite(part, client, client.store(), new CompletableFuture<>());
-        if (gathering != null && !gathering.takes(part, client, doubtful)) {
+    synchronized CompletableFuture<?> add(Keyspace puts, RedisClientState client, boolean doubtful) {
+        ClientWrite write = new ClientWrite(puts, client, client.store(), new CompletableFuture<>());
+        if (openBatch != null && !openBatch.takes(puts, client, doubtful)) {
             flush();
         }
         if (separated.containsKey(client)) {
             writeSeparately(write);
             return write.committed;
         }
-        if (gathering == null) {
-            gathering = new PendingBatch(client, doubtful);
+        if (openBatch == null) {
+            openBatch = new PendingBatch(client, doubtful);
         }
         if (!flushDue) {
             flushDue = true;
             afterRound(this::endRound);
         }
-        put(part, gathering.batch);
-        gathering.writes.add(write);
-        gathering.keys.addAll(part.changes().keySet());
-        gathering.bytes += part.changedBytes();
+        put(puts, openBatch.batch);
+        openBatch.writes.add(write);
+        openBatch.keys.addAll(puts.changes().keySet());
+        openBatch.bytes += puts.changedBytes();
         return write.committed;
     }
 
@@ -145,23 +154,26 @@ final class RedisWriteBatcher {
         flush();
     }
 
-    /** Hands in what was gathered. */
+    /**
+     * Submits the batch that is collecting writes, if there is one. If it meets a lock, each client's writes are
+     * resubmitted separately.
+     */
     private synchronized void flush() {
-        PendingBatch pending = gathering;
+        PendingBatch pending = openBatch;
         if (pending == null) {
             return;
         }
-        gathering = null;
-        writing = Thread.currentThread();
+        openBatch = null;
+        submittingThread = Thread.currentThread();
         try {
             CompletableFuture<?> written = Task.start(() -> pending.store.writeOnce(pending.batch, this::onSelector));
             if (hasMetLock(written)) {
                 pending.writes.forEach(this::writeSeparately);
             } else {
-                CompletableFuture<?> unused = written.whenComplete((commit, failure) -> answer(pending, failure));
+                CompletableFuture<?> unused = written.whenComplete((commit, failure) -> complete(pending, failure));
             }
         } finally {
-            writing = null;
+            submittingThread = null;
         }
     }
 
@@ -171,7 +183,10 @@ final class RedisWriteBatcher {
                         .join();
     }
 
-    /** Commits a client's puts as a batch of their own, after the earlier ones that it has written in this way. */
+    /**
+     * Commits a client's puts as a separate batch that may wait for locks, after that client's earlier separate
+     * batches.
+     */
     private synchronized void writeSeparately(ClientWrite write) {
         CompletableFuture<?> previous = separated.getOrDefault(write.client, RedisCommandRunner.DONE);
         separated.put(write.client, write.committed);
@@ -182,7 +197,9 @@ final class RedisWriteBatcher {
                 .whenCompleteAsync((commit, failure) -> rejoin(write, failure), this::onSelector);
     }
 
-    /** Answers a separate write. Its client shares batches again from now on, unless it has a later such write. */
+    /**
+     * Completes a separately committed write. Its client shares batches again, unless it has a later separate write.
+     */
     private void rejoin(ClientWrite write, @Nullable Throwable failure) {
         synchronized (this) {
             separated.remove(write.client, write.committed);
@@ -194,10 +211,10 @@ final class RedisWriteBatcher {
         selector.submit(woken -> task.run());
     }
 
-    private void answer(PendingBatch pending, @Nullable Throwable failure) {
-        if (Thread.currentThread() == writing) {
-            // The clients would run their next commands in the middle of this write.
-            onSelector(() -> answer(pending, failure));
+    private void complete(PendingBatch pending, @Nullable Throwable failure) {
+        if (Thread.currentThread() == submittingThread) {
+            // Defer the completion, or the clients would run their next commands re-entrantly, inside flush().
+            onSelector(() -> complete(pending, failure));
         } else {
             pending.writes.forEach(write -> write.answer(failure));
         }

@@ -19,18 +19,26 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The commands about the server. */
+/**
+ * The Redis commands that concern the server, such as {@code COMMAND}, {@code CONFIG} and {@code TIME}. This class also
+ * builds the table of all commands.
+ */
 final class ServerCommands {
-    /** The version of Redis whose commands and replies this server has. Clients decide by it what they send. */
+    /**
+     * The Redis version that the server reports and emulates. Client libraries use it to decide which commands to send.
+     */
     static final String REDIS_VERSION = "7.0.15";
 
-    private static final String HISTORY =
+    private static final String FLUSH_REJECTION =
             "the ledger keeps every value for good; to hide keys use DEL," + " to erase a value use POST /api/v1/erase";
 
-    /** Commands of Redis that would break a promise, with the reason. */
+    /**
+     * The Redis commands that are always rejected because they would violate BlockDB's guarantees, each with the reason
+     * for its error reply.
+     */
     private static final Map<String, String> REFUSED = Map.of(
-            "flushall", HISTORY,
-            "flushdb", HISTORY,
+            "flushall", FLUSH_REJECTION,
+            "flushdb", FLUSH_REJECTION,
             "swapdb", "a key's history belongs to its table",
             "replicaof", "members of a cluster copy the ledger: see CLUSTERJOIN",
             "slaveof", "members of a cluster copy the ledger: see CLUSTERJOIN",
@@ -52,7 +60,10 @@ final class ServerCommands {
         return REFUSED.containsKey(command);
     }
 
-    /** All commands by name: those of this class and others. */
+    /**
+     * Returns all commands by name: this class's own, and {@code others}. They are also the list that {@code COMMAND}
+     * reports.
+     */
     Map<String, RedisCommand> with(List<List<RedisCommand>> others) {
         List<RedisCommand> all = new ArrayList<>();
         others.forEach(all::addAll);
@@ -102,7 +113,10 @@ final class ServerCommands {
         }
     }
 
-    /** The commands that a request names, or all. An unknown one is null. */
+    /**
+     * Returns the commands that the request names from its third word on, or all commands if it names none. An unknown
+     * name yields a null element.
+     */
     private List<@Nullable RedisCommand> named(RedisRequest request) {
         List<@Nullable RedisCommand> named = new ArrayList<>(request.size() == 2 ? commands.values() : List.of());
         for (int i = 2; i < request.size(); i++) {
@@ -151,7 +165,7 @@ final class ServerCommands {
         known.forEach((name, value) -> reply.bulk(name).bulk(value));
     }
 
-    /** The clock that decides when keys expire. */
+    /** Replies to {@code TIME} from the node's clock, which also decides when keys expire. */
     private static void time(RedisSession session, RedisRequest request, RedisReply reply) {
         Instant now = session.services().node().clock().instant();
         reply.array(2).bulk(Long.toString(now.getEpochSecond())).bulk(Long.toString(now.getNano() / 1_000));

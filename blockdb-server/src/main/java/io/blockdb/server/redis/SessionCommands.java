@@ -3,7 +3,10 @@ package io.blockdb.server.redis;
 import java.io.IOException;
 import java.util.List;
 
-/** The commands about the connection of the client itself, and about transactions. */
+/**
+ * The Redis commands that manage the client's own connection and its transactions, such as {@code AUTH}, {@code SELECT}
+ * and {@code MULTI}.
+ */
 final class SessionCommands {
     private SessionCommands() {}
 
@@ -145,8 +148,9 @@ final class SessionCommands {
     }
 
     /**
-     * {@link MultiState} has taken the name. Outside a transaction, a pooled connection would keep it for the next
-     * user.
+     * Replies to {@code BLOCKDB.ACTOR}, whose end user {@link MultiState} recorded when the command was queued. The
+     * command is rejected outside a transaction, because a pooled connection would carry the end user over to its next
+     * borrower.
      */
     private static void actor(RedisSession session, RedisRequest request, RedisReply reply) {
         if (!session.multi().hasEndUser()) {
@@ -155,7 +159,10 @@ final class SessionCommands {
         reply.ok();
     }
 
-    /** Outside a transaction, {@link RedisSession} lets it read the keys. */
+    /**
+     * Rejects {@code WATCH} inside {@code MULTI}. Otherwise {@link RedisSession} runs it as a data command, without
+     * this handler.
+     */
     private static void watch(RedisSession session, RedisRequest request, RedisReply reply) {
         throw new CommandException("ERR WATCH inside MULTI is not allowed");
     }

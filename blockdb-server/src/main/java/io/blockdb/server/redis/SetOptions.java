@@ -1,23 +1,26 @@
 package io.blockdb.server.redis;
 
 /**
- * The options of {@code SET} and {@code GETEX}.
+ * The parsed options of {@code SET} and {@code GETEX}.
  *
- * @param ifAbsent set only an absent key ({@code NX})
- * @param ifPresent set only a present key ({@code XX})
- * @param get return the old value
- * @param withoutTime whether {@code KEEPTTL} or {@code PERSIST} was given instead of a time
- * @param time index of the word that names the unit of the time, such as {@code EX}; 0: there is none
+ * @param ifAbsent whether to set the key only if it is absent ({@code NX})
+ * @param ifPresent whether to set the key only if it exists ({@code XX})
+ * @param get whether to return the old value ({@code GET})
+ * @param withoutTime whether {@code KEEPTTL} or {@code PERSIST} was given instead of an expiry time
+ * @param time the index in the request of the expiry option, such as {@code EX}, or 0 if there is none
  */
 record SetOptions(boolean ifAbsent, boolean ifPresent, boolean get, boolean withoutTime, int time) {
     private static final SetOptions NONE = new SetOptions(false, false, false, false, 0);
 
-    /** Whether nothing has to be read. */
+    /** Returns whether a {@code SET} with these options can write without reading the key first. */
     boolean isBlind() {
         return !(ifAbsent || ifPresent || get || withoutTime);
     }
 
-    /** Whether a request is one for which nothing has to be read. */
+    /**
+     * Returns whether a {@code SET} request has no options other than {@code EX} and {@code PX}, so that it can write
+     * without reading. The options are not validated.
+     */
     static boolean isBlind(RedisRequest request) {
         for (int i = 3; i < request.size(); i += 2) {
             if (unit(request, i) == 0 || request.at(i).length != 2) {
@@ -71,13 +74,16 @@ record SetOptions(boolean ifAbsent, boolean ifPresent, boolean get, boolean with
         return request.is(index, "PX") || request.is(index, "PXAT") ? 1 : 0;
     }
 
-    /** When the key expires, in milliseconds since the Unix epoch; -1: never. */
-    long expiry(RedisRequest request, Keyspace.CommandContext terms) {
+    /** Returns the requested expiry time in milliseconds since the Unix epoch, or -1 if the request gives none. */
+    long expiry(RedisRequest request, Keyspace.CommandContext context) {
         boolean absolute = request.at(time).length == 4;
-        return time == 0 ? -1 : expiry(request, time + 1, unit(request, time), absolute ? 0 : terms.received());
+        return time == 0 ? -1 : expiry(request, time + 1, unit(request, time), absolute ? 0 : context.received());
     }
 
-    /** The time that a positive number of units after {@code from} gives. */
+    /**
+     * Parses the word at {@code index} as a positive number of units, and returns the time that many units after
+     * {@code from}. Both times are in milliseconds since the Unix epoch.
+     */
     static long expiry(RedisRequest request, int index, long unitMillis, long from) {
         long number = request.number(index);
         if (number <= 0 || number > (Long.MAX_VALUE - from) / unitMillis) {

@@ -13,16 +13,17 @@ import java.util.Objects;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The commands that read and change values. */
+/** The Redis string commands, such as {@code GET}, {@code SET} and {@code INCR}. */
 final class StringCommands {
     private static final byte[] EMPTY = {};
 
-    /** Redis refuses longer numbers, and those beyond the range of its {@code long double}. */
+    /** The length in bytes from which {@code INCRBYFLOAT} rejects a number, as Redis does. */
     private static final int DECIMAL_LENGTH_MAX = 5 << 10;
 
+    /** The largest decimal exponent of a number, which matches the range of Redis's {@code long double}. */
     private static final int EXPONENT_MAX = 4_932;
 
-    /** As many digits after the point as Redis shows. */
+    /** The digits after the decimal point to which {@code INCRBYFLOAT} rounds, as in Redis. */
     private static final int DECIMAL_PLACES = 17;
 
     private StringCommands() {}
@@ -182,7 +183,7 @@ final class StringCommands {
         };
     }
 
-    /** Adds in decimal, so that amounts of money stay exact. */
+    /** Implements {@code INCRBYFLOAT} with decimal arithmetic, so that amounts of money stay exact. */
     private static void addDecimal(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
         Revision before = keys.find(request.at(1));
         BigDecimal number = before == null ? BigDecimal.ZERO : decimal(orEmpty(before));
@@ -202,7 +203,7 @@ final class StringCommands {
         reply.bulk(value);
     }
 
-    /** A number in decimal; null if it is infinite. */
+    /** Parses a decimal number. Returns null for infinity, and throws if the text is invalid or out of range. */
     private static @Nullable BigDecimal decimal(byte[] bytes) {
         String text = bytes.length < DECIMAL_LENGTH_MAX ? new String(bytes, ISO_8859_1) : "";
         try {
@@ -244,7 +245,10 @@ final class StringCommands {
                 part.length == 0 ? orEmpty(before).length : overwrite(keys, request.at(1), before, (int) offset, part));
     }
 
-    /** Writes into a value, which grows as needed and keeps its expiry. Returns its length. */
+    /**
+     * Writes {@code part} into the key's value at {@code offset}, and returns the new length. The value is padded with
+     * zero bytes as needed, and keeps its expiry time.
+     */
     private static int overwrite(Keyspace keys, byte[] key, @Nullable Revision before, int offset, byte[] part)
             throws IOException {
         byte[] old = orEmpty(before);

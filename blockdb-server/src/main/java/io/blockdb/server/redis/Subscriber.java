@@ -18,24 +18,28 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one client has subscribed to, and the messages that wait for it. A client that would hold up publishers loses
- * its connection.
+ * One Redis client's pub/sub subscriptions, and its queue of undelivered messages. Publishers never wait for a
+ * subscriber: one that reads too slowly, or whose patterns are too expensive, is disconnected.
  *
- * <p>Threading: publishers call {@link #matching} and {@link #receive}. All else is as in {@link RedisSession}.
+ * <p>Threading: publishers call {@link #matching} and {@link #receive} from any thread. Only the connection's
+ * {@link RedisSession} changes the subscriptions and delivers messages.
  */
 final class Subscriber {
     private static final int SUBSCRIPTIONS_MAX = 10_000;
     private static final int SUBSCRIPTION_OVERHEAD = 400;
 
-    /** Bytes of messages that may wait. */
-    private static final int MESSAGES_MAX = 8 << 20;
+    /** The bytes of undelivered messages above which the client is disconnected. */
+    private static final int MESSAGE_BYTES_MAX = 8 << 20;
 
     private static final int MESSAGE_OVERHEAD = 64;
 
-    /** How many steps all its patterns may take for one message: some tens of milliseconds. */
+    /**
+     * The most steps that matching one channel against all of the client's patterns may take, which is some tens of
+     * milliseconds.
+     */
     private static final long STEPS_MAX = 16 << 20;
 
-    private final PubSubChannels all;
+    private final PubSubChannels registry;
     private final RedisConnection connection;
     private final MemoryBudget.Account subscriptionMemory;
     private final MemoryBudget.Account messageMemory;
@@ -45,11 +49,18 @@ final class Subscriber {
     @GuardedBy("this")
     private List<Message> messages = new ArrayList<>(0);
 
-    /** Whether it takes messages. A publisher may still know it after it has ended all subscriptions. */
+    /**
+     * Whether messages are accepted. A concurrent publisher may still hold a reference to this subscriber after
+     * {@link #clear}.
+     */
     private volatile boolean listening;
 
-    /** @param pattern null if the client has subscribed to the channel itself */
-    @SuppressWarnings("ArrayRecordComponent") // Nobody changes or compares the text.
+    /**
+     * A published message that awaits delivery.
+     *
+     * @param pattern the pattern that matched, or null if the client subscribed to the channel by name
+     */
+    @SuppressWarnings("ArrayRecordComponent") // The array is never modified or compared.
     record Message(@Nullable String pattern, String channel, byte[] text) {
         long size() {
             return MESSAGE_OVERHEAD + (pattern == null ? 0L : pattern.length()) + channel.length() + text.length;
@@ -57,7 +68,7 @@ final class Subscriber {
     }
 
     Subscriber(RedisServices services, RedisConnection connection) {
-        this.all = services.channels();
+        this.registry = services.channels();
         this.connection = connection;
         this.subscriptionMemory = services.memory().forState();
         this.messageMemory = services.memory().forRequest();
@@ -75,7 +86,10 @@ final class Subscriber {
         return channels.size() + patterns.size();
     }
 
-    /** Subscribes to all the names or to none, and calls {@code confirm} after each. */
+    /**
+     * Subscribes to channels or patterns, and calls {@code confirm} after each. If a limit would be exceeded, it
+     * subscribes to none.
+     */
     void subscribe(List<byte[]> names, boolean asPatterns, Consumer<byte[]> confirm) {
         Map<String, @Nullable Glob> added = new HashMap<>();
         try {
@@ -96,9 +110,9 @@ final class Subscriber {
                 Glob pattern = added.remove(name);
                 if (pattern != null) {
                     patterns.put(name, pattern);
-                    all.patternsChanged(this, 1);
+                    registry.patternsChanged(this, 1);
                 } else if (!asPatterns && channels.add(name)) {
-                    all.add(name, this);
+                    registry.add(name, this);
                 }
                 confirm.accept(bytes);
             }
@@ -114,23 +128,26 @@ final class Subscriber {
     void unsubscribe(String name, boolean asPattern) {
         Glob pattern = asPattern ? patterns.remove(name) : null;
         if (pattern != null) {
-            all.patternsChanged(this, -1);
+            registry.patternsChanged(this, -1);
             subscriptionMemory.give(size(name, pattern));
         } else if (!asPattern && channels.remove(name)) {
-            all.remove(name, this);
+            registry.remove(name, this);
             subscriptionMemory.give(size(name, null));
         }
     }
 
-    /** Ends all subscriptions, and drops the messages. */
+    /** Ends all subscriptions, and discards the undelivered messages. */
     void clear() {
         List.copyOf(channels).forEach(name -> unsubscribe(name, false));
         List.copyOf(patterns()).forEach(name -> unsubscribe(name, true));
         listening = false;
-        List<Message> unused = take();
+        List<Message> unused = drainMessages();
     }
 
-    /** The patterns that match a channel. */
+    /**
+     * Returns the client's patterns that match the channel. If matching takes too many steps, it disconnects the client
+     * and returns none.
+     */
     List<String> matching(byte[] channel) {
         long[] steps = {0};
         IntConsumer limit = more -> {
@@ -150,31 +167,34 @@ final class Subscriber {
         }
     }
 
-    /** Takes a message. Does not block. */
+    /**
+     * Queues a message for delivery, without blocking. Disconnects the client if its queue is full or the memory budget
+     * is exhausted.
+     */
     void receive(Message message) {
-        String refusal = null;
+        String dropReason = null;
         boolean first = false;
         synchronized (this) {
-            if (messageMemory.held() > MESSAGES_MAX) {
-                refusal = "it does not read its messages fast enough";
+            if (messageMemory.held() > MESSAGE_BYTES_MAX) {
+                dropReason = "it does not read its messages fast enough";
             } else if (listening && messageMemory.tryTake(message.size())) {
                 first = messages.isEmpty();
                 messages.add(message);
             } else {
-                refusal = "the server has no memory left for its messages";
+                dropReason = "the server has no memory left for its messages";
             }
         }
-        if (refusal != null) {
-            drop(refusal);
+        if (dropReason != null) {
+            drop(dropReason);
         } else if (first) {
             connection.sendSoon();
         }
     }
 
-    private void drop(String why) {
+    private void drop(String reason) {
         if (listening) {
             listening = false;
-            connection.drop(why);
+            connection.drop(reason);
         }
     }
 
@@ -182,7 +202,7 @@ final class Subscriber {
         return messageMemory.held() > 0;
     }
 
-    private synchronized List<Message> take() {
+    private synchronized List<Message> drainMessages() {
         List<Message> taken = messages;
         messages = new ArrayList<>(0);
         messageMemory.close();
@@ -190,13 +210,13 @@ final class Subscriber {
     }
 
     /**
-     * Writes the messages that have arrived, except those whose subscription has ended meanwhile.
+     * Appends the queued messages to the reply buffer, except those whose subscription has since ended.
      *
-     * @param allowed fails if the client may not get them
+     * @param permissionCheck throws if the client may no longer receive messages
      */
-    void deliver(RedisReply reply, Task<?> allowed) throws IOException {
-        List<Message> arrived = take();
-        Object unused = allowed.run();
+    void deliver(RedisReply reply, Task<?> permissionCheck) throws IOException {
+        List<Message> arrived = drainMessages();
+        Object unused = permissionCheck.run();
         for (Message message : arrived) {
             String pattern = message.pattern();
             if (pattern == null && channels.contains(message.channel())) {

@@ -33,13 +33,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one ledger backwards for a page of activity. The blocks tell tables, authors and times. Only for an entry that
- * passes these filters does it ask the index for the values.
+ * Builds one page of the audit trail by scanning a ledger backwards. Tables, authors and times are filtered on the
+ * blocks themselves. Only for an entry that passes those filters are the old and new values looked up in the index.
  *
- * <p>Threading: one thread; used once.
+ * <p>Threading: not thread-safe. Each instance builds one page.
  */
 public final class ActivityScan {
-    /** Work is measured in entries that are passed over. This much takes a fraction of a second. */
+    /** The work after which a page ends, in units of one scanned entry. This much takes a fraction of a second. */
     private static final long WORK_MAX = 400_000;
 
     private static final int WORK_OF_LOOKUP = 16;
@@ -50,8 +50,11 @@ public final class ActivityScan {
     private final ActivityQuery query;
     private final ChangeFilter conditions;
 
-    /** Compares the entries that are left out, so that their gaps do not count. */
-    private final ChangeFilter conditionsOfLeftOut;
+    /**
+     * Evaluates the conditions for entries that the author filter excludes, and that are examined only for a warning.
+     * It is separate so that their missing fields are not reported.
+     */
+    private final ChangeFilter conditionsForExcluded;
 
     private final Set<String> warnings = new LinkedHashSet<>();
     private final @Nullable ChangedField field;
@@ -59,17 +62,23 @@ public final class ActivityScan {
     private long work;
     private long bytes;
 
-    /** The last author that was not wanted. The entries of a batch share theirs. */
-    private @Nullable String unwanted;
-
-    /** The warning that an entry of that author causes, if it passes the other filters. */
-    private @Nullable String warningOfUnwanted;
+    /**
+     * The last author that the filter excluded, or null. It is cached because all entries of a batch have the same
+     * author.
+     */
+    private @Nullable String excludedAuthor;
 
     /**
-     * One end of a period, for all tables.
+     * The warning to issue if an entry by {@link #excludedAuthor} passes all other filters, or null if there is none.
+     */
+    private @Nullable String warningForExcluded;
+
+    /**
+     * The start or end of the scanned period, for all tables.
      *
-     * @param entries the first sequence that comes after it
-     * @param late the tables to which a transaction over shards writes after the cut of its commit
+     * @param entries the first sequence after this bound
+     * @param late bounds that override {@code entries} for single tables. They are needed where a cross-shard
+     *     transaction committed before the snapshot, but its writes reached this shard afterwards
      */
     public record Bound(long entries, Map<TableName, DiffBound> late) {
         private boolean has(long sequence, EntryLeaf leaf) {
@@ -87,12 +96,15 @@ public final class ActivityScan {
         this.field = query.changedField().isEmpty() ? null : ChangedField.parse(query.changedField());
         DiffQuery where = DiffQuery.of(TableName.DEFAULT).where(query.where());
         this.conditions = new ChangeFilter(where, done -> work += done);
-        this.conditionsOfLeftOut = new ChangeFilter(where, done -> work += done);
+        this.conditionsForExcluded = new ChangeFilter(where, done -> work += done);
     }
 
     /**
-     * @param remaining only so many of the oldest entries of the period are left to read
-     * @param warned takes the warnings of {@link JointAuthors}
+     * Scans the period between two bounds, newest entry first, until the page is full.
+     *
+     * @param remaining the number of the period's oldest entries that are still unread. Newer entries were on earlier
+     *     pages
+     * @param warned receives the warnings of {@link JointAuthors}
      */
     public ActivityPage run(Bound from, Bound to, long remaining, Consumer<String> warned) throws IOException {
         view.checkComplete();
@@ -103,7 +115,7 @@ public final class ActivityScan {
         long end = from.entries + Math.min(remaining, last - from.entries);
         Deque<LedgerBlock> bodies = new ArrayDeque<>();
         long sequence = end;
-        long reached = 0;
+        long oldestTimestamp = 0;
         while (sequence > from.entries
                 && rows.size() < query.limit()
                 && bytes < ActivityPage.BYTES_MAX
@@ -115,7 +127,7 @@ public final class ActivityScan {
             LedgerBlock block = bodies.getLast();
             int index = (int) (sequence - block.header().firstSequence());
             EntryLeaf leaf = block.leaf(index);
-            reached = block.header().timestamp();
+            oldestTimestamp = block.header().timestamp();
             work++;
             if (to.has(sequence, leaf) && !from.has(sequence, leaf) && isToExamine(leaf.author())) {
                 if (adminTables.contains(leaf.table())) {
@@ -130,18 +142,18 @@ public final class ActivityScan {
         }
         conditions.keepGaps();
         warnings.forEach(warned);
-        return new ActivityPage(rows, end - sequence, sequence - from.entries, reached, conditions.gaps());
+        return new ActivityPage(rows, end - sequence, sequence - from.entries, oldestTimestamp, conditions.gaps());
     }
 
     private boolean isToExamine(String author) {
-        if (!author.equals(unwanted)) {
+        if (!author.equals(excludedAuthor)) {
             if (query.wantsAuthor(author)) {
                 return true;
             }
-            unwanted = author;
-            warningOfUnwanted = JointAuthors.warning(author, query.authors(), query.reference());
+            excludedAuthor = author;
+            warningForExcluded = JointAuthors.warning(author, query.authors(), query.reference());
         }
-        return warningOfUnwanted != null && !warnings.contains(warningOfUnwanted);
+        return warningForExcluded != null && !warnings.contains(warningForExcluded);
     }
 
     private boolean isWanted(Kind kind) {
@@ -178,7 +190,7 @@ public final class ActivityScan {
         Indexed before = isPut && base != null && base.stored.hides(block.timestamp()) ? null : base;
         Indexed after = isPut ? newest(table, key, sequence + 1) : null;
         kind = isPut && before != null ? Kind.CHANGED : kind;
-        ChangeFilter filter = leaf.author().equals(unwanted) ? conditionsOfLeftOut : conditions;
+        ChangeFilter filter = leaf.author().equals(excludedAuthor) ? conditionsForExcluded : conditions;
         if (isWanted(kind)
                 && changesField(kind, before, after)
                 && (query.where().isBlank() || matches(filter, after) || matches(filter, before))) {
@@ -194,7 +206,7 @@ public final class ActivityScan {
         byte[] key = leaf.key();
         Indexed base = newest(table, key, sequence);
         Kind kind = base == null ? Kind.ADDED : Kind.CHANGED;
-        // Of a credential, the row tells only that it was set.
+        // For a credential, the row shows only that it was set, never its value.
         Indexed before = table.isWithheld() ? null : base;
         Indexed after = table.isWithheld() ? null : newest(table, key, sequence + 1);
         AdminChange admin = new AdminChange(view, table, key, read(before), read(after));
@@ -211,8 +223,8 @@ public final class ActivityScan {
     }
 
     private void add(ActivityPage.Row row) {
-        if (row.event().author().equals(unwanted)) {
-            warnings.add(Objects.requireNonNull(warningOfUnwanted));
+        if (row.event().author().equals(excludedAuthor)) {
+            warnings.add(Objects.requireNonNull(warningForExcluded));
         } else {
             rows.add(row);
             bytes += row.size();
@@ -233,7 +245,9 @@ public final class ActivityScan {
         return revision.stored.valueLength() > ChangedField.VALUE_BYTES_MAX ? null : read(revision);
     }
 
-    /** The newest revision of a key among the first entries of the ledger. */
+    /**
+     * Returns the newest revision of a key among the first {@code entries} ledger entries, or null if there is none.
+     */
     private @Nullable Indexed newest(TableName table, byte[] key, long entries) throws IOException {
         work += WORK_OF_LOOKUP;
         IndexHit hit = view.at(entries, 0).newest(table, key);
@@ -244,7 +258,10 @@ public final class ActivityScan {
         return revision != null && filter.matches(revision.key, read(revision));
     }
 
-    /** Null if there is no value, or it may not be read. For system tables, the query's scope stands for that right. */
+    /**
+     * Returns a revision's value, or null if it has none or the caller lacks permission to read its table. For system
+     * tables, the query's scope implies that permission.
+     */
     private byte @Nullable [] read(@Nullable Indexed revision) throws IOException {
         if (revision == null || !(revision.table.isSystem() || isAmong(query.readable(), revision.table))) {
             return null;

@@ -30,11 +30,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes an entry that has changed rights, tables, rules, retention, holds or signing keys, or that records a break.
+ * Describes an administrative entry for the audit trail: a change to permissions, tables, constraints, indexes,
+ * retention, legal holds or signing keys, or a recording gap.
  *
- * @param view has the names of the principals
- * @param before the previous value of the key; null if there is none
- * @param after null for {@code _credentials}, whose values are never read
+ * @param view the view in which the names of principals are looked up
+ * @param before the key's previous value; null if there is none
+ * @param after the entry's value; null for {@code _credentials}, whose values are never read
  */
 record AdminChange(ReadView view, TableName table, byte[] key, byte @Nullable [] before, byte @Nullable [] after) {
     private static final Set<TableName> TABLES = Set.of(
@@ -51,15 +52,15 @@ record AdminChange(ReadView view, TableName table, byte[] key, byte @Nullable []
     private static final Map<Character, String> UNITS = Map.of('y', "year", 'd', "day", 'h', "hour", 's', "second");
 
     /**
-     * The system tables whose entries a ledger lists. Each shard has its own keys and breaks, and repeats the
-     * definitions of the first one.
+     * Returns the system tables whose entries appear in a ledger's audit trail. Shards other than the first contribute
+     * only their own signing keys and recording gaps, because their definitions are copies.
      */
     static Set<TableName> tablesOf(ReadView view) throws IOException {
-        return place(view).shard() == 0 ? TABLES : Set.of(SystemTables.KEYS, SystemTables.BREAKS);
+        return shardPosition(view).shard() == 0 ? TABLES : Set.of(SystemTables.KEYS, SystemTables.BREAKS);
     }
 
-    private static StateTable.Place place(ReadView view) throws IOException {
-        // The first keys of a shard are older than its layout.
+    private static StateTable.Place shardPosition(ReadView view) throws IOException {
+        // Read the layout from the latest state, because a shard's first signing keys precede it in the ledger.
         ReadView present = view.at(view.state().entries(), 0);
         return StateTable.Place.of(
                 present.get(SystemTables.SHARDS, ShardsTable.key()),
@@ -67,8 +68,8 @@ record AdminChange(ReadView view, TableName table, byte[] key, byte @Nullable []
     }
 
     /**
-     * The change in words, without its author. Null if nobody has decided anything, as for a root, or if another entry
-     * tells it.
+     * Describes the change for users, without its author. Returns null if the entry is automatic, such as a table root,
+     * or if another entry describes the same change.
      */
     @Nullable
     String sentence() throws IOException {
@@ -80,17 +81,17 @@ record AdminChange(ReadView view, TableName table, byte[] key, byte @Nullable []
             case "_credentials" -> name().endsWith("/password") ? "Set the password of " + nameOf(keyStart()) : null;
             case "_keys" -> signingKey();
             case "_tables" -> definition();
-            case "_rules" -> rule();
+            case "_rules" -> constraint();
             case "_indexes" -> index();
             case "_state" -> proofs();
             case "_retention" -> retention();
             case "_holds" -> hold();
-            case "_breaks" -> ledgerBreak();
+            case "_breaks" -> recordingGap();
             default -> throw new IllegalStateException("no sentence is defined for table " + table);
         };
     }
 
-    /** Whether the change affects one of some tables. A role for all tables affects each. */
+    /** Returns whether the change affects any of the given tables. A role for all tables affects each of them. */
     boolean concerns(List<TableName> tables) throws IOException {
         List<String> names = tables.stream().map(TableName::toString).toList();
         return switch (table.toString()) {
@@ -150,15 +151,15 @@ record AdminChange(ReadView view, TableName table, byte[] key, byte @Nullable []
     }
 
     private String signingKey() throws IOException {
-        StateTable.Place place = place(view);
+        StateTable.Place position = shardPosition(view);
         String node = field(after, "node");
         return (isActive() ? "Added" : "Retired") + " the signing key " + name() + (node.isEmpty() ? "" : " of " + node)
-                + (place.shards() > 1 ? " in shard " + place.shard() : "");
+                + (position.shards() > 1 ? " in shard " + position.shard() : "");
     }
 
-    private String ledgerBreak() throws IOException {
-        StateTable.Place place = place(view);
-        return Break.parse(Objects.requireNonNull(after), "").sentence(place.shard(), place.shards());
+    private String recordingGap() throws IOException {
+        StateTable.Place position = shardPosition(view);
+        return Break.parse(Objects.requireNonNull(after), "").sentence(position.shard(), position.shards());
     }
 
     private String definition() throws IOException {
@@ -172,7 +173,7 @@ record AdminChange(ReadView view, TableName table, byte[] key, byte @Nullable []
                 + (Boolean.parseBoolean(field(value, "erasable")) ? " and erasable" : " and not erasable");
     }
 
-    private String rule() throws IOException {
+    private String constraint() throws IOException {
         if (Arrays.equals(key, RulesTable.IMPLICIT)) {
             return (RulesTable.allowsImplicit(after) ? "Allowed" : "Forbade")
                     + " writes to tables that were not created";
@@ -208,7 +209,7 @@ record AdminChange(ReadView view, TableName table, byte[] key, byte @Nullable []
         return changes.isEmpty() ? "Left the retention of table " + name() + " as it was" : changes;
     }
 
-    /** Null if this period has stayed. */
+    /** Describes the change of one retention period, or returns null if it is unchanged. */
     private @Nullable String period(String field, String what) throws IOException {
         long was = before == null ? 0 : Long.parseLong(field(before, field));
         long is = Long.parseLong(field(after, field));
@@ -245,12 +246,12 @@ record AdminChange(ReadView view, TableName table, byte[] key, byte @Nullable []
         return new String(key, UTF_8);
     }
 
-    /** The key up to its last slash. The name of a table may have slashes too. */
+    /** Returns the key up to its last slash. The last one is used because a table name may itself contain slashes. */
     private String keyStart() {
         return name().substring(0, name().lastIndexOf('/'));
     }
 
-    /** The key after its last slash. */
+    /** Returns the part of the key after its last slash. */
     private String keyEnd() {
         return name().substring(name().lastIndexOf('/') + 1);
     }

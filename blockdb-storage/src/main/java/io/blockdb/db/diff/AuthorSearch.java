@@ -9,33 +9,35 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the authors of a query are understood. One text can mean an end user, a principal, or both. Every list of changes
- * and of activity resolves it here.
+ * A query's author filter, with the names of principals resolved. One search string can mean an end user, a principal,
+ * or both. Diffs and the audit trail both resolve their filters here.
  *
- * @param authors the texts that were asked for, and the same with ids in place of names, for {@link Author#matches}
- * @param meaning whom these find, in words; empty for everybody
- * @param warnings who could not be searched for
+ * @param authors the requested strings, plus copies with principal ids in place of names, for {@link Author#matches}
+ * @param meaning a description for users of whom the filter matches; empty if it matches everybody
+ * @param warnings messages about names that the caller was not permitted to look up
  */
 public record AuthorSearch(List<String> authors, String meaning, List<String> warnings) {
-    /** Reads all principals, also removed ones. */
+    /** Reads all principals, including removed ones. */
     public interface PrincipalList {
         List<Principal> read() throws IOException;
     }
 
     /**
-     * @param named whether the caller may know the name of the principal with an id. The result depends on no other
-     *     name
+     * Resolves the author strings of a query.
+     *
+     * @param mayKnowName tests whether the caller may see the name of the principal with a given id. Other principals'
+     *     names do not affect the result
      */
-    public static AuthorSearch resolve(List<String> asked, PrincipalList principals, Predicate<String> named)
+    public static AuthorSearch resolve(List<String> requested, PrincipalList principals, Predicate<String> mayKnowName)
             throws IOException {
-        List<Principal> all = asked.isEmpty() ? List.of() : principals.read();
+        List<Principal> all = requested.isEmpty() ? List.of() : principals.read();
         List<Principal> visible =
-                all.stream().filter(each -> named.test(each.id())).toList();
-        List<String> authors = new ArrayList<>(asked);
+                all.stream().filter(each -> mayKnowName.test(each.id())).toList();
+        List<String> authors = new ArrayList<>(requested);
         List<String> meanings = new ArrayList<>();
         List<String> warnings = new ArrayList<>();
-        for (String text : asked) {
-            // The name of a principal also stands for its id before an end user, as in web-shop/ann.
+        for (String text : requested) {
+            // A principal's name is also replaced by its id where it precedes an end user, as in web-shop/ann.
             List<Principal> found = visible.stream()
                     .filter(each -> (text + "/").startsWith(each.name() + "/"))
                     .toList();

@@ -28,22 +28,26 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes a page of changes in one ledger. There are two ways to the changed keys: through the revisions of the range
- * in the index, and through the entries of the period in the ledger. Only the length of the second is known. So it goes
- * the first way for that long, and then takes the second. That costs at most twice as much as the shorter one.
+ * Computes one page of a diff in one ledger. The changed keys can be found by walking the revisions of the key range in
+ * the index, or by reading the period's entries in the ledger. Only the cost of the second way is known in advance. So
+ * this class walks the index for that many steps, and then switches to the ledger, which costs at most twice as much as
+ * the cheaper way.
  *
- * <p>The page lacks large values, which {@link LargeValues} adds.
+ * <p>The page omits large values, which {@link LargeValues} adds later.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class DiffExecution {
-    /** Work is measured in steps through the index. A page ends after this many, which take a few seconds. */
+    /** The work after which a page ends, in units of one step through the index. This much takes a few seconds. */
     private static final long WORK_MAX = 16_000_000;
 
     private static final int WORK_OF_LOOKUP = 32;
     private static final int WORK_OF_BLOCK = 256;
 
-    /** A longer part of the ledger is not read, because each page would read it again. */
+    /**
+     * The maximum number of entries that are read from the ledger. A longer period is served from the index alone,
+     * because each page would read it again.
+     */
     private static final long LEDGER_ENTRIES_MAX = 2_000_000;
 
     private static final int VALUE_BYTES_MAX = 16 << 10;
@@ -60,14 +64,18 @@ public final class DiffExecution {
     private final Consumer<String> warnings;
     private final List<RecordChange> changes = new ArrayList<>();
 
-    /** False if no value of the table was erased in the period. */
+    /** False if it is known that no value of the table was erased in the period. */
     private boolean mayHaveErasures;
 
     private long examined;
     private long extraWork;
     private long bytes;
 
-    /** @throws IllegalArgumentException if the period ends before it begins */
+    /**
+     * Prepares the diff between two bounds.
+     *
+     * @throws IllegalArgumentException if {@code from} is later than {@code to}
+     */
     public DiffExecution(
             ReadView view,
             BlockInfoCache blocks,
@@ -104,7 +112,7 @@ public final class DiffExecution {
         }
     }
 
-    /** Fills the page. Returns the key at which the next one begins, or null. */
+    /** Fills the page. Returns the key at which the next page begins, or null if this is the last. */
     private byte @Nullable [] fill(EntryCursor index) throws IOException {
         List<Span> spans = spans();
         long length = spans == null
@@ -122,13 +130,17 @@ public final class DiffExecution {
                 || examined + extraWork >= WORK_MAX;
     }
 
-    /** Goes through the index, and stops between two keys. Returns whether the range has more. */
+    /**
+     * Walks the index for about {@code steps} entries or until the page is full, and stops between two keys. Returns
+     * whether the range has more keys.
+     */
     private boolean walk(EntryCursor index, long steps) throws IOException {
         for (long end = examined + steps; isInRange(index); ) {
             if (examined >= end || isFull() || mayHaveEvent(index.source())) {
                 byte[] key = index.key();
+                // Rewind if the walk may have passed the key's revision at the start of the period.
                 if (index.sequence() < period.first()) {
-                    seek(index, key, Long.MAX_VALUE); // The walk may have passed the revision of the first moment.
+                    seek(index, key, Long.MAX_VALUE);
                 }
                 examine(index, key);
                 if (examined >= end || isFull()) {
@@ -165,7 +177,7 @@ public final class DiffExecution {
                 || erasureInPeriod(entry.sequence(), value) >= 0;
     }
 
-    /** The entry of the period that has erased a value, or -1. */
+    /** Returns the sequence of the erasure of a value if that erasure lies in the period, and otherwise -1. */
     private long erasureInPeriod(long sequence, IndexValue value) throws IOException {
         if (!mayHaveErasures || !value.isSalted()) {
             return -1;
@@ -175,7 +187,10 @@ public final class DiffExecution {
         return erasure >= from.entries() ? erasure : -1;
     }
 
-    /** The parts of the ledger that name all changed keys; null if they are not known yet. */
+    /**
+     * Returns the sequence ranges whose entries name all changed keys: the period itself, and earlier entries that
+     * expire in it. Returns null if the latter are not known yet.
+     */
     private @Nullable List<Span> spans() {
         TableName table = query.table();
         boolean mayExpire = table.isSystem() || state.catalog().of(table).policy() == TablePolicy.VERSIONED;
@@ -223,7 +238,10 @@ public final class DiffExecution {
         return index.valid() && ReadView.isAt(index, key);
     }
 
-    /** Adds a key to the page if the query lists it. Moves the cursor from its newest revisions to the next key. */
+    /**
+     * Reads a key's revisions, and adds its change to the page if it matches the query. The cursor must be at the key's
+     * newest relevant revision or a newer one, and is left at the next key.
+     */
     private void examine(EntryCursor index, byte[] key) throws IOException {
         if (isAt(index, key) && index.sequence() >= to.entriesOf(key)) {
             seek(index, key, to.entriesOf(key) - 1);
@@ -269,7 +287,10 @@ public final class DiffExecution {
         }
     }
 
-    /** A revision with its block, its author and its erasure. */
+    /**
+     * Describes a revision for a diff, with its block, author and any erasure. {@code value} is null if it is omitted
+     * or erased.
+     */
     static RecordChange.Value value(
             LedgerState state, BlockInfoCache blocks, long sequence, IndexValue stored, byte @Nullable [] value)
             throws IOException {
@@ -327,7 +348,12 @@ public final class DiffExecution {
             return stored.valueLength() > ChangedField.VALUE_BYTES_MAX ? null : read();
         }
 
-        /** @param entry the one that has the time and the author */
+        /**
+         * Returns an event of this revision.
+         *
+         * @param entry the sequence of the entry that supplies the event's time and author: the revision itself, or its
+         *     erasure
+         */
         RecordChange.Event event(RecordChange.Kind kind, long entry) throws IOException {
             extraWork += WORK_OF_BLOCK;
             return new RecordChange.Event(kind, sequence, blocks.of(entry).timestamp(), blocks.author(entry));

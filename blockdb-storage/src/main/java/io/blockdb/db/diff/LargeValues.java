@@ -11,22 +11,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds the values that a {@link DiffExecution} has left out. So the pages of many shards can be merged in little
- * memory.
+ * Adds the large values that {@link DiffExecution} has omitted from a page. Loading them last lets the pages of many
+ * shards be merged in little memory.
  */
 public final class LargeValues {
     private static final int PAGE_BYTES_MIN = 512 << 10;
     private static final int BYTES_OF_RECORD = 512;
     private static final int BYTES_OF_OBJECT = 64;
 
-    /** Reads a revision with its value. */
+    /** Reads the revision of a key that a {@link Value} describes, including its bytes. */
     public interface Loader {
         Revision load(byte[] key, Value value) throws IOException;
     }
 
     private LargeValues() {}
 
-    /** The page with its values. It ends early if it is larger than a page may be. */
+    /**
+     * Returns a page with its omitted values loaded. If that makes it too large, it is cut short, and the next page
+     * begins at the first dropped change.
+     */
     public static DiffPage load(DiffPage page, DiffQuery query, Loader loader) throws IOException {
         List<RecordChange> loaded = new ArrayList<>();
         long bytes = 0;
@@ -69,13 +72,14 @@ public final class LargeValues {
     }
 
     /**
-     * A page without large values ends after this many bytes. Each page may read the period again, so long ones pay.
+     * Returns the size in bytes at which a page without its large values ends. Large pages are worthwhile, because each
+     * page may read the whole period again.
      */
     static long pageBytes(DiffQuery query) {
         return Math.max(PAGE_BYTES_MIN, (long) BYTES_OF_RECORD * query.limit());
     }
 
-    /** About how much memory a change takes. */
+    /** Returns the approximate heap size of a change, in bytes. */
     static long size(RecordChange change) {
         long bytes = change.key().length;
         for (Value value : change.values()) {

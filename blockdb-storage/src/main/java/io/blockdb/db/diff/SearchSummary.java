@@ -12,9 +12,12 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Says in words what a query searches, so that nobody takes an empty answer for more than it is. */
+/**
+ * Describes for users what a diff or audit trail query has searched, so that an empty result is not misread as covering
+ * more.
+ */
 public final class SearchSummary {
-    /** A reader may have grants for many tables. */
+    /** The maximum number of tables that a summary lists by name. A reader may have permissions for many more. */
     private static final int TABLES_NAMED_MAX = 10;
 
     private SearchSummary() {}
@@ -39,11 +42,11 @@ public final class SearchSummary {
     }
 
     /**
-     * Warns of a changed field that seems misspelt. In a part of the history a field may only be rare, so there it
-     * takes a similar name.
+     * Returns warnings for a changed-field filter whose field seems to be misspelt. If only part of the history was
+     * sampled, the field may just be rare, so a warning then requires a very similar existing name.
      *
-     * @param sample the gaps of one page of a search for values with the field
-     * @param whole whether that page has read the whole history
+     * @param sample the missing-field counts from one page of a search for values with that field
+     * @param whole whether that page covered the whole history
      */
     public static List<String> unknownField(DiffTotals sample, boolean whole) {
         List<String> warnings = new ArrayList<>();

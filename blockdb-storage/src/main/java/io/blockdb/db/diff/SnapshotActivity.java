@@ -16,12 +16,17 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads the activity of a snapshot, for a program that embeds the database and may see everything. */
+/** Reads the audit trail of a snapshot, for a program that embeds the database. No permissions are checked. */
 public record SnapshotActivity(ReadView view, BlockInfoCache blocks) {
-    /** The ledger, the first sequence of the period, and the number of its entries that are not read yet. */
+    /**
+     * The format of a page cursor: the ledger id, the period's first sequence, and the number of its entries that are
+     * still unread.
+     */
     private static final Pattern CURSOR = Pattern.compile("([0-9a-f]+)_([0-9]{1,18})_([0-9]{1,18})");
 
-    /** The first page of the entries from a sequence on. */
+    /**
+     * Returns the first page of the entries from the sequence {@code start} to the end of the snapshot, newest first.
+     */
     public Activity since(long start, ActivityQuery query) throws IOException {
         if (start > view.entries()) {
             throw new IllegalArgumentException(
@@ -31,9 +36,9 @@ public record SnapshotActivity(ReadView view, BlockInfoCache blocks) {
     }
 
     /**
-     * A later page.
+     * Returns the page that a cursor from an earlier page points to.
      *
-     * @param first no earlier entry is listed, whatever the cursor says
+     * @param first the lowest sequence that may be listed, even if the cursor was tampered with
      */
     public Activity after(String cursor, long first, ActivityQuery query) throws IOException {
         Matcher parts = CURSOR.matcher(cursor);

@@ -18,9 +18,10 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first keys of a range that parts of the ledger write to, or whose values they erase.
+ * Collects the keys in a range that were written, or whose values were erased, in some spans of the ledger. If they
+ * exceed the memory limit, only the smallest keys are kept.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class WrittenKeys {
     private static final int BYTES_MAX = 2 << 20;
@@ -84,12 +85,12 @@ final class WrittenKeys {
         return keys;
     }
 
-    /** The first key that had no room; null if all had. */
+    /** Returns the smallest key that was dropped because of the memory limit, or null if none was. */
     byte @Nullable [] next() {
         return complete ? null : range.to();
     }
 
-    /** Whether any value of the table was erased. */
+    /** Returns whether the spans read so far contain an erasure of any value of the table. */
     boolean hasErasures() {
         return hasErasures;
     }

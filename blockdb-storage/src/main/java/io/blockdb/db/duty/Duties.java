@@ -8,14 +8,15 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The duties of a database or of a server. Health, metrics and {@code doctor} show what is in this list.
+ * The registry of the background tasks ({@link Duty}) of a database or a server. Health checks, metrics and
+ * {@code doctor} report on the tasks in it.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class Duties {
     private final List<Duty> all = new CopyOnWriteArrayList<>();
 
-    /** Lists a duty, and returns it. It is off until it is started. */
+    /** Registers a background task, and returns it. This does not start it. */
     public synchronized Duty add(Duty duty) {
         if (all.stream().anyMatch(each -> each.name().equals(duty.name()))) {
             throw new IllegalArgumentException("there is a duty '" + duty.name() + "' already: choose another name");
@@ -24,12 +25,14 @@ public final class Duties {
         return duty;
     }
 
-    /** How each duty is doing, in the order in which they were added. Waits for no step. */
+    /** Returns the status of each background task, in registration order. Never waits for a running step. */
     public List<DutyStatus> status() {
         return all.stream().map(Duty::status).toList();
     }
 
-    /** The first {@link Duty#problem} of the duties with these names, or null. */
+    /**
+     * Returns the first {@link Duty#problem} among the background tasks with the given names, or null if none has one.
+     */
     public @Nullable String problemOf(Set<String> names) {
         return all.stream()
                 .filter(duty -> names.contains(duty.name()))
@@ -39,7 +42,10 @@ public final class Duties {
                 .orElse(null);
     }
 
-    /** Stops all duties but those that are {@link Duty#stoppedByOwner}, and waits for their current steps. */
+    /**
+     * Stops all background tasks except those marked with {@link Duty#stoppedByOwner}, and waits for their running
+     * steps.
+     */
     public void stop() {
         List<Duty> stopping =
                 all.stream().filter(duty -> !duty.isStoppedByOwner()).toList();
@@ -47,12 +53,12 @@ public final class Duties {
         stopping.forEach(Duty::stop);
     }
 
-    /** As {@link Duty#cancel} for all duties. */
+    /** Cancels all background tasks, without waiting for or interrupting their running steps. */
     public void cancel() {
         all.forEach(Duty::cancel);
     }
 
-    /** As {@link Duty#interrupt} for all duties. */
+    /** Cancels all background tasks, and interrupts their running steps without waiting for them. */
     public void interrupt() {
         all.forEach(Duty::interrupt);
     }

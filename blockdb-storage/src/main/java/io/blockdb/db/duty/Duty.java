@@ -22,25 +22,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One kind of background work. It repeats a step, at an interval or when it is woken.
+ * A background task. Health reports call it a duty. It repeatedly runs a {@link Step}, at an interval or when it is
+ * woken.
  *
- * <p><b>Retries.</b> Whatever a step throws, it is tried again after a pause. The pause doubles with each failure, up
- * to a limit. One failure alarms nobody. From the second in a row the duty is failing.
+ * <p><b>Retries.</b> A step that throws anything is retried with capped exponential backoff. A single failure is not
+ * reported as a problem. From the second consecutive failure, the task's state is failing.
  *
- * <p><b>State.</b> The thread that asks works out the state from the time, so a step that hangs cannot hide.
+ * <p><b>State.</b> The thread that requests the status derives it from the current time, so a step that hangs is still
+ * reported as stuck.
  *
- * <p>Duties use the machine's clock and not that of a database's environment. Their threads wait in real time, and
- * must not move the clock of a test.
+ * <p>Tasks use the system clock, not the clock of a database's environment. Their threads wait in real time, and must
+ * not advance a test's clock.
  *
- * <p>Threading: set a duty up before it is listed or started. After that, any thread; {@link #attempt} one at a time.
+ * <p>Threading: configure a task before it is registered or started. After that it is thread-safe, but only one thread
+ * at a time may call {@link #attempt}.
  */
 public final class Duty {
     private static final Logger LOG = LoggerFactory.getLogger(Duty.class);
 
-    /** The clock of all background work. */
+    /** The system clock, which all background work uses instead of a database's possibly simulated clock. */
     public static final Environment.Clock MACHINE = Environment.system().clock();
 
-    private static final int FAILURES_TO_TELL = 2;
+    private static final int FAILURES_UNTIL_FAILING = 2;
     private static final int ERROR_LENGTH_MAX = 1000;
 
     private final String name;
@@ -50,8 +53,8 @@ public final class Duty {
     private final CountDownLatch cancelled = new CountDownLatch(1);
 
     private long interval = NEVER;
-    private long firstPause = TimeUnit.SECONDS.toNanos(1);
-    private long longestPause = TimeUnit.SECONDS.toNanos(30);
+    private long initialBackoffNanos = TimeUnit.SECONDS.toNanos(1);
+    private long maxBackoffNanos = TimeUnit.SECONDS.toNanos(30);
     private long stuckAfter = TimeUnit.MINUTES.toNanos(10);
     private long overdueAfter = NEVER;
     private String unit = "";
@@ -63,25 +66,25 @@ public final class Duty {
 
     private volatile @Nullable SerialWorker worker;
 
-    /** When the current step has begun or last shown progress. */
+    /** When the current step began or last reported progress, in monotonic nanoseconds. */
     private volatile long progressAt;
 
-    /** The state between two steps. */
+    /** The state in which the last step left the task. It is not updated while a step runs. */
     @GuardedBy("this")
     private State state = State.OFF;
 
     @GuardedBy("this")
     private boolean running;
 
-    /** When the first step began since nothing was left to do. */
+    /** When the task began its current stretch of work without catching up, in monotonic nanoseconds. */
     @GuardedBy("this")
     private long busySince;
 
-    /** Failures in a row. */
+    /** The number of consecutive failed steps. */
     @GuardedBy("this")
     private int failures;
 
-    /** The time from the end of the last step to the next one. */
+    /** The nanoseconds from the end of the last step to the next one, or {@code NEVER} if none is scheduled. */
     @GuardedBy("this")
     private long delay = NEVER;
 
@@ -97,15 +100,15 @@ public final class Duty {
     @GuardedBy("this")
     private @Nullable String error;
 
-    /** A piece of the work. One that may take minutes calls {@link #progress}. */
+    /** One unit of a background task's work. A step that may take minutes must call {@link #progress} regularly. */
     @FunctionalInterface
     public interface Step {
         StepResult run() throws IOException;
     }
 
     /**
-     * Counts the work that waits, or returns {@link #UNKNOWN}. Reports call it, so it must be quick and must not wait
-     * for a step.
+     * Measures a background task's pending work, or returns {@link #UNKNOWN}. Status reports call it, so it must be
+     * fast and must not wait for a step.
      */
     @FunctionalInterface
     public interface Backlog {
@@ -119,14 +122,16 @@ public final class Duty {
     private record Finding(State state, @Nullable String error) {}
 
     /**
-     * @param name as {@link DutyStatus#name}
-     * @param work as {@link DutyStatus#work}
+     * Creates a background task that is not started yet.
+     *
+     * @param name the task's stable identifier, such as {@code retention}
+     * @param work a description for messages, such as "erasing old values"
      */
     public Duty(String name, String work, Step step) {
         this(name, work, step, MACHINE);
     }
 
-    /** A duty that measures its pauses with another clock, as in a simulation. */
+    /** Creates a background task that measures time with the given clock, for example in a simulation. */
     public Duty(String name, String work, Step step, Environment.Clock clock) {
         this.name = name;
         this.work = work;
@@ -134,62 +139,73 @@ public final class Duty {
         this.clock = clock;
     }
 
-    // ---- Setting up
+    // ---- Configuration
 
-    /** Sets the time between two steps. Without it, only {@link #wake} and the steps themselves begin one. */
+    /**
+     * Sets the interval between steps. Without one, a step runs only after {@link #wake}, or when the previous step has
+     * requested it.
+     */
     public Duty every(Duration time) {
         interval = TimeUnit.NANOSECONDS.convert(time);
         return this;
     }
 
-    /** Sets the first and the longest pause after a failure, in place of 1 and 30 seconds. */
+    /** Sets the initial and the maximum backoff after a failed step. The defaults are 1 and 30 seconds. */
     public Duty retryAfter(Duration first, Duration longest) {
-        longestPause = longest.toNanos();
-        firstPause = Math.min(first.toNanos(), longestPause);
+        maxBackoffNanos = longest.toNanos();
+        initialBackoffNanos = Math.min(first.toNanos(), maxBackoffNanos);
         return this;
     }
 
     /**
-     * Says when somebody waits for the work; that caller also calls {@link #wake}. The pause after a failure is then
-     * only as long as the first one, or as the failed step took. So at most half of the time goes into steps that fail.
+     * Sets the test for whether a caller is waiting for this task. Such a caller must also call {@link #wake}. The
+     * backoff is then cut to the initial one, or to the failed step's duration if that is longer, so that at most half
+     * of the time goes into failing steps.
      */
-    public Duty awaitedWhen(BooleanSupplier somebodyWaits) {
-        awaited = somebodyWaits;
+    public Duty awaitedWhen(BooleanSupplier isAwaited) {
+        awaited = isAwaited;
         return this;
     }
 
-    /** Sets the listener for repeated failures. It is not called for the first failure in a row. */
+    /** Sets the listener that is called for each failed step from the second consecutive failure on. */
     public Duty whenFailing(Consumer<Throwable> listener) {
         whenFailing = listener;
         return this;
     }
 
-    /** Sets how long a step may show no progress, or wait for a thread, in place of 10 minutes. */
+    /**
+     * Sets how long a step may report no progress, or wait for a thread, before that is a problem. The default is 10
+     * minutes.
+     */
     public Duty stuckAfter(Duration time) {
         stuckAfter = time.toNanos();
         return this;
     }
 
-    /** Makes the duty overdue if it works for this long and never catches up. */
+    /** Makes the task report itself as overdue once it has worked for this long without catching up. */
     public Duty overdueAfter(Duration time) {
         overdueAfter = time.toNanos();
         return this;
     }
 
-    /** Sets how the work that waits is counted. */
+    /** Sets how the task's backlog is measured, and the unit in which status reports show it. */
     public Duty behind(String countedUnit, Backlog counter) {
         unit = countedUnit;
         backlog = counter;
         return this;
     }
 
-    /** Gives the duty a state while there is a reason that no step reports. It is asked as a {@link Backlog} is. */
+    /**
+     * Adds a health check for a problem that no step reports. While {@code reason} returns non-null, the task has the
+     * state {@code found}, unless its steps already have a problem. Status reports call the supplier, so it must be
+     * fast and must not block.
+     */
     public Duty check(State found, Supplier<@Nullable String> reason) {
         checks.add(new Check(found, reason));
         return this;
     }
 
-    /** Keeps {@link Duties#stop} away from a duty whose owner ends it at another time. */
+    /** Excludes this task from {@link Duties#stop}, because its owner stops it at another point of the shutdown. */
     public Duty stoppedByOwner() {
         stoppedByOwner = true;
         return this;
@@ -206,20 +222,21 @@ public final class Duty {
     // ---- Running
 
     /**
-     * Starts the duty on a thread of its own. The first step comes after the interval, or with {@link #wake}.
+     * Starts the task on its own thread. The first step runs after the interval, or on {@link #wake}.
      *
-     * @return false if it was started or cancelled before
+     * @return false if the task was already started or cancelled
      */
     public boolean start() {
         return worker == null && start(name, null, List.of(this));
     }
 
     /**
-     * Starts duties that never run at the same time. Each turn goes through them in order, and begins again when one
-     * has more to do. Waking or stopping one of them does so for all.
+     * Starts a group of background tasks that never run concurrently. Each turn runs them in order, and restarts from
+     * the first whenever one has more work. Waking or stopping one task does so for the whole group.
      *
-     * @param shared threads that others use as well; null for a thread of their own, which is named after the group
-     * @return false if the first was started or cancelled before
+     * @param shared an executor that is shared with other tasks, or null for a dedicated thread that is named after the
+     *     group
+     * @return false if the first task was already started or cancelled
      */
     public static boolean start(String group, @Nullable ScheduledExecutorService shared, List<Duty> duties) {
         Duty first = duties.get(0);
@@ -234,7 +251,10 @@ public final class Duty {
         }
     }
 
-    /** A thread that duties can share. The caller shuts it down after them. */
+    /**
+     * Returns a new single-threaded executor that background tasks can share. The caller shuts it down after stopping
+     * them.
+     */
     public static ScheduledExecutorService sharedThread(String name) {
         return SerialWorker.thread("blockdb-" + name);
     }
@@ -253,7 +273,10 @@ public final class Duty {
         return duties.stream().mapToLong(Duty::remainingNanos).min().orElseThrow();
     }
 
-    /** Asks for a step soon. That does not end the pause after a failure, and does nothing before the start. */
+    /**
+     * Requests a step as soon as possible. This does not end the backoff after a failure, and does nothing before the
+     * task is started.
+     */
     public void wake() {
         SerialWorker started = worker;
         if (started != null) {
@@ -262,9 +285,10 @@ public final class Duty {
     }
 
     /**
-     * Takes a step in this thread, unless the pause after a failure lasts. A step of another duty may call this.
+     * Runs one step in the calling thread, unless the task is backing off, stopped or cancelled. A step of another task
+     * may call this.
      *
-     * @return whether there may be more to do at once
+     * @return whether the next step should run immediately
      */
     public boolean attempt() {
         if (!begin()) {
@@ -296,7 +320,7 @@ public final class Duty {
             return NEVER;
         }
         boolean hurry = failures > 0 && awaited.getAsBoolean();
-        long wait = hurry ? Math.min(delay, Math.max(firstPause, endedAt - begunAt)) : delay;
+        long wait = hurry ? Math.min(delay, Math.max(initialBackoffNanos, endedAt - begunAt)) : delay;
         return Math.max(0, wait - (clock.nanos() - endedAt));
     }
 
@@ -306,14 +330,14 @@ public final class Duty {
         endedAt = clock.nanos();
         failures = 0;
         state = result.state();
-        Duration asked = result.delay();
+        Duration requestedDelay = result.delay();
         delay = switch (state) {
             case STOPPED -> NEVER;
-            case PAUSED -> asked == null ? Math.min(interval, longestPause) : asked.toNanos();
-            default -> asked == null ? interval : asked.toNanos();
+            case PAUSED -> requestedDelay == null ? Math.min(interval, maxBackoffNanos) : requestedDelay.toNanos();
+            default -> requestedDelay == null ? interval : requestedDelay.toNanos();
         };
         if (result.reason() != null) {
-            error = line(result.reason());
+            error = sanitise(result.reason());
             if (state != before) {
                 LOG.warn("{}", status(new Finding(state, error), 0).problem());
             }
@@ -326,7 +350,9 @@ public final class Duty {
         return delay == 0;
     }
 
-    /** Returns whether the duty keeps failing. */
+    /**
+     * Records a failed step, and computes the backoff. Returns whether at least two consecutive steps have now failed.
+     */
     private synchronized boolean failed(Throwable cause) {
         running = false;
         if (isCancelled()) {
@@ -335,33 +361,33 @@ public final class Duty {
         }
         endedAt = clock.nanos();
         failures++;
-        delay = failures == 1 ? firstPause : Math.min(2 * delay, longestPause);
+        delay = failures == 1 ? initialBackoffNanos : Math.min(2 * delay, maxBackoffNanos);
         state = keepsFailing() ? State.FAILING : State.RETRYING;
-        // The exceptions of the JDK often have only a path as their message.
-        boolean explains = cause.getClass() == IOException.class
+        // The message of a JDK exception is often only a path, so include the class name for those.
+        boolean messageSuffices = cause.getClass() == IOException.class
                 || !cause.getClass().getName().startsWith("java.");
-        error = line(explains && cause.getMessage() != null ? cause.getMessage() : cause.toString());
-        if (Integer.bitCount(failures) == 1) { // the 1st, 2nd, 4th, 8th … of them
+        error = sanitise(messageSuffices && cause.getMessage() != null ? cause.getMessage() : cause.toString());
+        if (Integer.bitCount(failures) == 1) { // Log only the 1st, 2nd, 4th, 8th … failure.
             LOG.warn("{} failed and will be retried: {}", work, error, cause instanceof IOException ? null : cause);
         }
         return keepsFailing();
     }
 
-    /** A message may quote a remote party. */
-    private static String line(String text) {
+    /** Replaces the control characters in a message, and truncates it, because it may quote a remote party. */
+    private static String sanitise(String text) {
         String line = text.replaceAll("\\p{C}", " ");
         return line.length() <= ERROR_LENGTH_MAX ? line : line.substring(0, ERROR_LENGTH_MAX) + "...";
     }
 
-    /** Says that the current step does not hang. */
+    /** Reports that the current step is making progress, so that it is not considered stuck. */
     public void progress() {
         progressAt = clock.nanos();
     }
 
     /**
-     * Lets a step wait in order to limit its speed. That counts as progress.
+     * Sleeps within a step, to limit the task's rate. The call counts as progress.
      *
-     * @throws CancellationException if the duty is cancelled or the thread is interrupted
+     * @throws CancellationException if the task is cancelled or the thread is interrupted
      */
     public void throttle(Duration time) {
         progress();
@@ -375,14 +401,14 @@ public final class Duty {
         }
     }
 
-    // ---- Ending
+    // ---- Stopping
 
-    /** Whether a step should end as soon as it can. */
+    /** Returns whether the task was cancelled, so that a running step should return as soon as it can. */
     public boolean isCancelled() {
         return cancelled.getCount() == 0;
     }
 
-    /** Begins no more steps. The current one goes on, and its failure does not count. */
+    /** Prevents any further step. A running step continues, and its failure is ignored. */
     public void cancel() {
         synchronized (cancelled) {
             cancelled.countDown();
@@ -390,13 +416,13 @@ public final class Duty {
         withWorker(SerialWorker::cancel);
     }
 
-    /** Cancels the duty, and waits for the end of the current step, even if the caller is interrupted. */
+    /** Cancels the task, and waits uninterruptibly for a running step to end. */
     public void stop() {
         cancel();
         withWorker(SerialWorker::awaitStep);
     }
 
-    /** Cancels the duty, and interrupts the current step without waiting for it. */
+    /** Cancels the task, and interrupts a running step without waiting for it. */
     public void interrupt() {
         cancel();
         withWorker(SerialWorker::interrupt);
@@ -411,27 +437,33 @@ public final class Duty {
 
     // ---- Reporting
 
-    /** Why the last step has failed; null if it has not. */
+    /** Returns the error message of the last step, or null if that step did not fail. */
     public synchronized @Nullable String failure() {
         return failures > 0 ? error : null;
     }
 
-    /** Whether the duty is off, cancelled, paused or stopped, or its last step has failed. */
+    /**
+     * Returns whether the task is making no progress: it is not started, or is cancelled, paused, stopped or on
+     * standby, or its last step failed.
+     */
     synchronized boolean isBlocked() {
         return isCancelled() || (state != State.IDLE && state != State.WORKING);
     }
 
-    /** Whether at least the last two steps have failed. */
+    /** Returns whether at least the last two steps have failed. */
     public synchronized boolean keepsFailing() {
-        return failures >= FAILURES_TO_TELL;
+        return failures >= FAILURES_UNTIL_FAILING;
     }
 
-    /** As {@link DutyStatus#problem}, without counting the work that waits. */
+    /**
+     * Describes the task's current problem, or returns null if it has none. Unlike {@link #status()}, this does not
+     * measure the backlog.
+     */
     public @Nullable String problem() {
         return status(finding(), 0).problem();
     }
 
-    /** How the duty is doing. Waits for no step. */
+    /** Returns the task's current status, including its backlog. Never waits for a running step. */
     public DutyStatus status() {
         long behind;
         try {
@@ -454,7 +486,7 @@ public final class Duty {
             for (Check check : checks) {
                 String reason = check.reason().get();
                 if (reason != null) {
-                    return new Finding(check.state(), line(reason));
+                    return new Finding(check.state(), sanitise(reason));
                 }
             }
         }

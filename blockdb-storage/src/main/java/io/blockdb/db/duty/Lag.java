@@ -8,42 +8,45 @@ import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Estimates how many seconds a duty that follows the ledger needs to catch up: its backlog, divided by its recent
- * speed. {@link #pressure} turns that into a source of the {@link WriteThrottle}.
+ * Estimates how many seconds a background task that processes the ledger needs to catch up: its backlog divided by its
+ * recent speed. {@link #pressure} converts that into backpressure for the {@link WriteThrottle}.
  *
  * <p>Writers are not slowed for a backlog that they have not caused:
- *
  * <ul>
- *   <li>Nothing counts while the duty is {@linkplain #BLOCKED blocked} or hangs.
- *   <li>What has piled up by then is <i>excused</i>. So is the backlog at the open, and what must be done again because
- *       the position falls back. A quarter of the duty's later progress pays that off, so the duty catches up also
- *       under full load.
+ *   <li>The lag is zero while the task is {@linkplain #BLOCKED blocked} or hangs.
+ *   <li>The backlog that builds up in that time is <i>excused</i>, meaning that it does not count as lag. So is the
+ *       backlog at startup, and work that must be redone because the task's position moved back. A quarter of the
+ *       task's later progress is deducted from the excused amount, so the task catches up even under full load.
  * </ul>
  *
- * <p>It measures when it is asked, so it costs nothing while nobody writes.
+ * <p>Samples are taken only on request, so this costs nothing while there are no writes.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class Lag {
     /**
-     * In place of a position: the duty has failed, waits for another machine, or builds something for the first time.
+     * Returned instead of a position if the task has failed, is waiting for another machine, or is doing an initial
+     * build.
      */
     public static final long BLOCKED = -1;
 
-    /** Work that shows no progress for this many seconds slows nobody. */
+    /** The seconds without progress after which background work counts as hanging, and no longer slows writers. */
     public static final double HANGING_SECONDS = 10;
 
-    /** A lag of up to this many seconds slows nobody. */
-    private static final double FREE_SECONDS = 1;
+    /** The lag, in seconds, up to which writers are not slowed. */
+    private static final double UNTHROTTLED_SECONDS = 1;
 
-    /** A backlog beyond this many seconds is excused. Writers still get 0.3 MB a second here. */
+    /**
+     * The lag, in seconds, at which backpressure is strongest: writers still get 0.3 MB a second. Any backlog beyond it
+     * does not count.
+     */
     private static final double SECONDS_MAX = 6;
 
-    /** The speed is an average over about this many seconds of work. */
+    /** The time constant, in seconds, of the exponential moving average of the task's speed. */
     private static final double AVERAGED_SECONDS = 4;
 
     private static final double SAMPLE_SECONDS = 0.02;
-    private static final int REPAYING_PART = 4;
+    private static final int REPAYMENT_DIVISOR = 4;
 
     private final LongSupplier head;
     private final Position position;
@@ -51,9 +54,12 @@ public final class Lag {
     private final Runnable wake;
     private final Environment.Clock clock;
 
-    // All further fields are guarded by this object. Times are in seconds.
+    // All further fields are guarded by this object's monitor. Times are in seconds.
 
-    /** When the ledger had which end, for the part that is neither done nor excused. The oldest comes first. */
+    /**
+     * Samples of the ledger's end over time, oldest first. They give the age of the backlog that is neither done nor
+     * excused.
+     */
     private final Deque<Arrival> arrivals = new ArrayDeque<>();
 
     private boolean progresses;
@@ -66,7 +72,10 @@ public final class Lag {
     private double recentSeconds;
     private double seconds;
 
-    /** Tells how far a duty is, or returns {@link #BLOCKED}. Writers call it, so it must not wait for a step. */
+    /**
+     * Reports how far a background task has processed the ledger, or returns {@link #BLOCKED}. Writers call it, so it
+     * must not wait for a step.
+     */
     @FunctionalInterface
     public interface Position {
         long get() throws IOException;
@@ -75,15 +84,20 @@ public final class Lag {
     private record Arrival(double time, long end) {}
 
     /**
-     * @param head the end of the ledger, in the unit of the position
-     * @param duty is woken before it slows anybody, and counts as blocked after a failed step
+     * Creates the lag estimator for a background task.
+     *
+     * @param head supplies the end of the ledger, in the same unit as {@code position}
+     * @param duty the task, which is woken before it slows any writer, and counts as blocked after a failed step
      */
     public Lag(LongSupplier head, Position position, Duty duty) {
         this(head, position, () -> 0, duty);
     }
 
     /**
-     * @param extraSeconds work that is due and that the position does not show. It counts while the backlog is short
+     * Creates the lag estimator for a background task that has additional work.
+     *
+     * @param extraSeconds supplies the duration of pending work that {@code position} does not reflect. It is added
+     *     only while the backlog is short
      */
     public Lag(LongSupplier head, Position position, DoubleSupplier extraSeconds, Duty duty) {
         this(head, () -> duty.isBlocked() ? BLOCKED : position.get(), extraSeconds, duty::wake, Duty.MACHINE);
@@ -97,13 +111,16 @@ public final class Lag {
         this.clock = clock;
     }
 
-    /** The pressure for a lag. It allows 40 MB a second at two seconds, 5 MB at three, and 1.5 MB at four. */
+    /**
+     * Converts a lag in seconds to a {@link WriteThrottle} pressure. That allows writers 40 MB a second at a lag of two
+     * seconds, 5 MB at three, and 1.5 MB at four.
+     */
     public static double pressure(double seconds) {
-        double odds = Math.pow(Math.max(0, Math.min(seconds, SECONDS_MAX) - FREE_SECONDS), 3);
+        double odds = Math.pow(Math.max(0, Math.min(seconds, SECONDS_MAX) - UNTHROTTLED_SECONDS), 3);
         return odds / (1 + odds);
     }
 
-    /** The lag that writers have caused. */
+    /** Returns the lag that writers have caused, in seconds. */
     public synchronized double seconds() {
         if (now() - sampledAt >= SAMPLE_SECONDS) {
             sample();
@@ -112,8 +129,8 @@ public final class Lag {
     }
 
     /**
-     * Takes a sample, and returns whether the whole backlog takes only seconds, so that a request may as well wait for
-     * it.
+     * Takes a sample, and returns whether the task will clear its whole backlog within a few seconds, so that a request
+     * can wait for it.
      */
     public synchronized boolean measureWhetherShort() {
         sample();
@@ -135,47 +152,50 @@ public final class Lag {
     private void sample() {
         double now = now();
         long end = head.getAsLong();
-        long reached = Math.min(end, reached());
-        // Writers ask all the time. What came while nobody asked is little, or was copied from another member.
-        boolean watched = now - sampledAt < HANGING_SECONDS;
+        long reached = Math.min(end, currentPosition());
+        // Writers sample continuously. After a long gap between samples, the new entries are few or were copied from
+        // another member, so they are excused.
+        boolean sampledRecently = now - sampledAt < HANGING_SECONDS;
         excused += Math.max(0, done - reached);
-        // Without a backlog the duty was idle, and that time says nothing about its speed.
-        long progress = backlog == 0 || done == BLOCKED || !watched ? 0 : Math.max(0, reached - done);
+        // Without a backlog the task was idle, and idle time says nothing about its speed.
+        long progress = backlog == 0 || done == BLOCKED || !sampledRecently ? 0 : Math.max(0, reached - done);
         if (progress > 0) {
-            double kept = Math.exp((progressAt - now) / AVERAGED_SECONDS);
-            recentWork = recentWork * kept + progress;
-            recentSeconds = recentSeconds * kept + now - progressAt;
+            double decay = Math.exp((progressAt - now) / AVERAGED_SECONDS);
+            recentWork = recentWork * decay + progress;
+            recentSeconds = recentSeconds * decay + now - progressAt;
         }
-        if (reached != done || backlog == 0 || !watched) {
+        if (reached != done || backlog == 0 || !sampledRecently) {
             progressAt = now;
         }
         sampledAt = now;
         done = reached;
         backlog = end - reached;
         progresses = reached != BLOCKED && now - progressAt < HANGING_SECONDS;
-        excused = progresses && watched ? Math.min(backlog, Math.max(0, excused - progress / REPAYING_PART)) : backlog;
+        excused = progresses && sampledRecently
+                ? Math.min(backlog, Math.max(0, excused - progress / REPAYMENT_DIVISOR))
+                : backlog;
 
-        // A light load makes the duty look slow. So the estimate counts only as far as the backlog is really old.
+        // A light load makes the task look slow, so the estimate is capped at twice the actual age of the backlog.
         seconds = backlog == excused ? 0 : (backlog - excused) / speed();
         seconds = Math.min(seconds, 2 * age(now, end));
         if (progress > 0 && seconds > SECONDS_MAX) {
             excused = backlog - (long) (speed() * SECONDS_MAX);
         }
         seconds += wasShortAtLastSample() ? extraSeconds.getAsDouble() : 0;
-        if (seconds > FREE_SECONDS || (excused > 0 && reached != BLOCKED)) {
+        if (seconds > UNTHROTTLED_SECONDS || (excused > 0 && reached != BLOCKED)) {
             wake.run();
         }
     }
 
-    private long reached() {
+    private long currentPosition() {
         try {
             return position.get();
         } catch (IOException e) {
-            return BLOCKED; // The duty meets the same failure, and reports it.
+            return BLOCKED; // The task will hit the same failure, and report it.
         }
     }
 
-    /** For how long the oldest work has waited that is not excused. */
+    /** Records the ledger's current end, and returns how many seconds the oldest unexcused work has been waiting. */
     private double age(double now, long end) {
         if (arrivals.isEmpty() || arrivals.getLast().end < end) {
             arrivals.addLast(new Arrival(now, end));

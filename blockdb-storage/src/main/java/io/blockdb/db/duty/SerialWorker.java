@@ -11,12 +11,13 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs steps one at a time: when it is woken, and when the time that the last step has asked for is over.
+ * Runs the steps of a background task one at a time: when it is woken, and when the delay that the last step returned
+ * has elapsed.
  *
- * <p>Threading: any thread. Each step sees what the steps before it wrote.
+ * <p>Threading: thread-safe. Each step sees the writes of all earlier steps.
  */
 final class SerialWorker {
-    /** In place of a time: only {@link #wake} begins the next step. */
+    /** The delay that schedules no step, so that only {@link #wake} starts the next one. */
     static final long NEVER = Long.MAX_VALUE;
 
     private final ScheduledExecutorService threads;
@@ -33,20 +34,23 @@ final class SerialWorker {
     @GuardedBy("this")
     private @Nullable Thread running;
 
-    /** Whether somebody asked for work since the current step began. */
+    /** Whether {@link #wake} was called since the current step began, so that another step must follow at once. */
     @GuardedBy("this")
     private boolean woken;
 
     @GuardedBy("this")
     private @Nullable Future<?> timer;
 
-    /** When the step that is queued or timed should begin. */
+    /** When the queued or scheduled step is due, in monotonic nanoseconds. */
     @GuardedBy("this")
     private long dueAt;
 
     /**
-     * @param shared threads that others use as well; null for a thread of its own, which starts with the first step
-     * @param step does a piece of work, and returns the nanoseconds until the next one, or {@link #NEVER}
+     * Creates a worker with no step scheduled.
+     *
+     * @param shared an executor that is shared with other workers, or null for a dedicated thread, which starts on
+     *     first use
+     * @param step does one unit of work, and returns the nanoseconds until the next one, or {@link #NEVER}
      */
     SerialWorker(
             String threadName, @Nullable ScheduledExecutorService shared, Environment.Clock clock, LongSupplier step) {
@@ -62,7 +66,7 @@ final class SerialWorker {
         return executor;
     }
 
-    /** Says that there is work. */
+    /** Requests a step as soon as possible. If one is running, another follows it. */
     synchronized void wake() {
         woken = true;
         if (!cancelled && !queued && running == null) {
@@ -73,7 +77,10 @@ final class SerialWorker {
         }
     }
 
-    /** Sets the time of the next step. */
+    /**
+     * Schedules the next step after a delay, replacing any earlier timer. 0 means at once, and {@link #NEVER} schedules
+     * none.
+     */
     synchronized void wakeIn(long nanos) {
         clearTimer();
         if (nanos == 0) {
@@ -92,7 +99,7 @@ final class SerialWorker {
         }
     }
 
-    /** How long a step that is due has waited for a thread. */
+    /** Returns how many nanoseconds a due step has been waiting for a thread; 0 if none is waiting. */
     synchronized long lateNanos() {
         return !cancelled && running == null && (queued || timer != null) ? Math.max(0, clock.nanos() - dueAt) : 0;
     }
@@ -120,7 +127,7 @@ final class SerialWorker {
         wakeIn(woken ? 0 : next);
     }
 
-    /** Begins no more steps. */
+    /** Prevents any further step, and shuts down the dedicated thread if there is one. A running step continues. */
     synchronized void cancel() {
         cancelled = true;
         clearTimer();
@@ -129,14 +136,14 @@ final class SerialWorker {
         }
     }
 
-    /** Interrupts the current step. */
+    /** Interrupts the running step, if there is one. */
     synchronized void interrupt() {
         if (running != null) {
             running.interrupt();
         }
     }
 
-    /** Waits for the end of the current step, even if the caller is interrupted. */
+    /** Waits uninterruptibly for a running step to end. The caller's interrupt flag is preserved. */
     synchronized void awaitStep() {
         boolean interrupted = false;
         while (running != null) {

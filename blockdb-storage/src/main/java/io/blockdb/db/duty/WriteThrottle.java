@@ -10,27 +10,29 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.DoubleSupplier;
 
 /**
- * Limits the rate of writes while background work is behind. It is a token bucket of bytes.
+ * Applies backpressure to writes while background work is behind, with a token bucket of bytes.
  *
- * <p>Each source reports a <i>pressure</i>, from 0 (it keeps up) to 1 (it is at its limit). At the highest pressure p,
- * a byte costs a time in proportion to p / (1 - p). That curve passes through every rate. So the pressure rises until
- * the writers are as fast as the background, and nobody has to know the speed of the disk.
+ * <p>Each registered source, such as compaction, reports a <i>pressure</i> from 0 (it keeps up) to 1 (it is at its
+ * limit). With p as the highest pressure, each byte costs a time proportional to p / (1 - p). That curve covers every
+ * write rate, so the pressure rises until writers match the speed of the background work. The speed of the disk need
+ * not be known.
  *
- * <p>A write may overdraw the bucket, and the next one waits for that. So a single write never waits for its own size.
+ * <p>A write may overdraw the bucket, and the next write waits for the deficit. A write therefore never waits because
+ * of its own size.
  *
- * <p>Threading: any thread. While the bucket has tokens, a write takes no lock, reads no clock and asks no source.
+ * <p>Threading: thread-safe. While the bucket has tokens, a write takes no lock, reads no clock and polls no source.
  */
 public final class WriteThrottle {
-    /** What a byte costs at a pressure of one half. That allows 40 MB a second. */
+    /** The delay per byte at a pressure of 0.5, which allows 40 MB a second. */
     private static final double NANOS_PER_BYTE = 25;
 
-    /** A higher pressure counts as this one, which allows 40 KB a second. */
+    /** The cap on the pressure, at which writers still get 40 KB a second. */
     private static final double PRESSURE_MAX = 0.999;
 
-    /** The size of the bucket. Without pressure, the sources are asked once for this many bytes. */
+    /** The capacity of the token bucket. Without pressure, the sources are polled once per this many bytes written. */
     private static final long BURST_BYTES = 64 << 10;
 
-    /** The most that one write costs, so that the next one does not time out behind a huge one. */
+    /** The longest delay that one write can cause, so that the write after a huge one does not time out. */
     private static final long DELAY_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
 
     private final Environment.Clock clock;
@@ -44,7 +46,10 @@ public final class WriteThrottle {
     @GuardedBy("this")
     private long filledAt;
 
-    /** Uses the machine's clock, for the same reason as a {@link Duty}. */
+    /**
+     * Creates a throttle on the system clock, because writers wait in real time even if the database's clock is
+     * simulated.
+     */
     public WriteThrottle() {
         this(Duty.MACHINE);
     }
@@ -54,36 +59,40 @@ public final class WriteThrottle {
         this.filledAt = clock.nanos();
     }
 
-    /** Sets the source with this name. Writers ask it, so it must be quick and must not wait for background work. */
+    /**
+     * Registers or replaces a named source of pressure. Writers poll it, so it must be fast and must not wait for
+     * background work.
+     */
     public void setSource(String name, DoubleSupplier pressure) {
         sources.put(name, pressure);
     }
 
     /**
-     * Sets the pressure of a cluster's other members. It is no part of {@link #pressure}, which they ask for in turn.
+     * Sets the source for the pressure on a cluster's other members. It slows local writes, but is excluded from
+     * {@link #pressure}, because that is what this member reports to them.
      */
     public void setPeers(DoubleSupplier pressure) {
         peers = pressure;
     }
 
-    /** The pressure of each source, by its name. */
+    /** Returns the current pressure of each local source, by name. */
     public Map<String, Double> pressures() {
         Map<String, Double> all = new TreeMap<>();
         sources.forEach((name, source) -> all.put(name, source.getAsDouble()));
         return all;
     }
 
-    /** Counts a time during which writes have waited. */
+    /** Adds to the total time during which writes were delayed. */
     public void delayed(long nanos) {
         delayedNanos.addAndGet(nanos);
     }
 
-    /** For how long at least one write has waited, since the database was opened. */
+    /** Returns the total time, since the database was opened, during which at least one write was delayed. */
     public double delayedSeconds() {
         return delayedNanos.get() / 1e9;
     }
 
-    /** The highest pressure of all sources. */
+    /** Returns the highest pressure of all local sources, from 0 to 1. */
     public double pressure() {
         double highest = 0;
         for (DoubleSupplier source : sources.values()) {
@@ -92,12 +101,14 @@ public final class WriteThrottle {
         return highest;
     }
 
-    /** How long the next write must wait if the pressure stays as it is; 0 if it may go now. */
+    /**
+     * Returns how many nanoseconds the next write must wait if the pressure stays the same; 0 if it may proceed now.
+     */
     public long delayNanos() {
         return tokens.get() >= 0 ? 0 : refill(Math.min(Math.max(pressure(), peers.getAsDouble()), PRESSURE_MAX));
     }
 
-    /** Counts a write that goes ahead. */
+    /** Takes the tokens for a write that is proceeding. This may overdraw the bucket. */
     public void charge(long bytes) {
         tokens.addAndGet(-bytes);
     }
@@ -106,7 +117,7 @@ public final class WriteThrottle {
         long now = clock.nanos();
         double nanosPerByte = NANOS_PER_BYTE * pressure / (1 - pressure);
         double earned = pressure > 0 ? (now - filledAt) / nanosPerByte : Double.POSITIVE_INFINITY;
-        if (earned >= 1) { // Otherwise frequent calls would round all of the time away.
+        if (earned >= 1) { // Keep fractions of a token, or frequent calls would round all elapsed time away.
             filledAt = now;
         }
         long lowest = (long) (-DELAY_NANOS_MAX / nanosPerByte);

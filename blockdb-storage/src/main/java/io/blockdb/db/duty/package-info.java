@@ -1,6 +1,13 @@
 /**
- * The one mechanism for background work, in the engine and in the server. A {@link io.blockdb.db.duty.Duty} repeats a
- * step, retries it and knows its state. {@link io.blockdb.db.duty.Duties} is the list that all reports read.
+ * The single mechanism for background tasks, in both the engine and the server. Identifiers and health reports call
+ * such a task a duty.
+ *
+ * <p>A {@link io.blockdb.db.duty.Duty} repeats a step on a {@code SerialWorker}, retries it with exponential backoff,
+ * and tracks its state. Each step returns a {@code StepResult}, which schedules the next one.
+ * {@link io.blockdb.db.duty.Duties} is the registry that health checks and metrics read.
+ *
+ * <p>When tasks fall behind, {@code WriteThrottle} applies backpressure to writers. {@code Lag} derives that pressure
+ * for tasks that process the ledger.
  *
  * <p>Not API: it may change without notice. Programs use {@code io.blockdb.db}.
  */

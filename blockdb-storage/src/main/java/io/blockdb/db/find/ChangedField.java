@@ -11,26 +11,31 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells whether a write has changed one field. Where it cannot tell, it says yes, so that no change stays hidden.
+ * Determines whether a write has changed one field of a JSON value. If the values cannot be compared, the field counts
+ * as changed, so that no change is missed.
  *
- * <p>Immutable.
+ * <p>Threading: immutable.
  */
 public final class ChangedField {
-    /** A longer value is not compared. */
+    /** The maximum length of a value that is compared, in bytes. A longer value counts as changed. */
     public static final int VALUE_BYTES_MAX = 128 << 10;
 
     private static final byte BYTE_ORDER_MARK = (byte) 0xEF;
 
     private final Field field;
 
-    /** A text, a number as it is written, true, false or null. */
+    /** A JSON string, number, boolean or null. Numbers are compared as they are written, so 1.0 differs from 1. */
     private record Scalar(JsonToken type, String text) {}
 
     private ChangedField(Field field) {
         this.field = field;
     }
 
-    /** @throws IllegalArgumentException unless the text is one field, as a condition names it */
+    /**
+     * Parses the name of the field to compare, such as {@code lines.price}.
+     *
+     * @throws IllegalArgumentException unless the string is exactly one field in query syntax, without a type suffix
+     */
     public static ChangedField parse(String text) {
         QueryTokenizer in = new QueryTokenizer(text);
         Field field = in.field();
@@ -42,33 +47,39 @@ public final class ChangedField {
         return new ChangedField(field);
     }
 
-    /** The condition that a value has the field. Its names are quoted, because one may be a word such as "not". */
+    /**
+     * Returns the query condition that matches values in which this field is not empty. The field's names are quoted,
+     * because a name may be a keyword such as "not".
+     */
     public String presence() {
         return field.path().stream()
                 .map(name -> '"' + name.replace("\"", "\"\"") + '"')
                 .collect(Collectors.joining(".", "", " is not empty"));
     }
 
-    /** Whether the field may differ between two values. Null is a value that cannot be read. */
+    /**
+     * Returns whether the field may differ between two values. Null stands for an unreadable value, and always differs.
+     */
     public boolean differs(byte @Nullable [] before, byte @Nullable [] after) {
         List<Object> first = contents(before);
         return first == null || !first.equals(contents(after));
     }
 
-    /** Whether a value may have the field. Null is a value that cannot be read. */
+    /** Returns whether a value may contain the field. Null stands for an unreadable value, which may. */
     public boolean isIn(byte @Nullable [] value) {
         List<Object> found = contents(value);
         return found == null || !found.isEmpty();
     }
 
-    /** All that a value has in the field; null if that is not known. */
+    /** Returns every occurrence of the field in a value, or null if the value is unreadable, too long or malformed. */
     private @Nullable List<Object> contents(byte @Nullable [] value) {
         if (value == null || value.length > VALUE_BYTES_MAX) {
             return null;
         }
-        byte first = firstSign(value);
+        byte first = firstNonWhitespace(value);
         if (first != '{') {
-            // A search finds fields in these two as well, so they do not count as plain text.
+            // Queries also find fields in an array or after a byte order mark, so such a value is unknown rather than
+            // plain text.
             return first == '[' || first == BYTE_ORDER_MARK ? null : List.of();
         }
         try (JsonParser in = FieldReader.parser(value)) {
@@ -77,11 +88,11 @@ public final class ChangedField {
             collect(tree(in), 0, found);
             return in.nextToken() == null ? found : null;
         } catch (IOException e) {
-            return null; // It is not JSON, or has a field twice.
+            return null; // The value is not JSON, or has a duplicate field.
         }
     }
 
-    private static byte firstSign(byte[] value) {
+    private static byte firstNonWhitespace(byte[] value) {
         for (byte each : value) {
             if (" \t\r\n".indexOf(each) < 0) {
                 return each;
@@ -90,7 +101,10 @@ public final class ChangedField {
         return 0;
     }
 
-    /** Reads the current value as maps, lists and scalars. These are equal whatever the order of the fields is. */
+    /**
+     * Reads the parser's current JSON value as a tree of maps, lists and scalars, whose equality ignores the order of
+     * fields.
+     */
     private static Object tree(JsonParser in) throws IOException {
         if (in.hasToken(JsonToken.START_OBJECT)) {
             Map<String, Object> fields = new HashMap<>();
@@ -112,7 +126,11 @@ public final class ChangedField {
         return new Scalar(in.currentToken(), in.getText());
     }
 
-    /** @param depth how many names of the path lead to the node */
+    /**
+     * Adds the field's occurrences in a subtree to {@code found}. Every element of an array is searched.
+     *
+     * @param depth the number of names in the field's path that lead to {@code node}
+     */
     private void collect(@Nullable Object node, int depth, List<Object> found) {
         if (node != null && depth == field.path().size()) {
             found.add(node);

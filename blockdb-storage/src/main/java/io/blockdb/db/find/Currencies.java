@@ -9,15 +9,15 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * The values of the fields that name the currency of a sum's amounts. It keeps the first few fields and values of the
- * alphabet, so the order of entries and shards does not matter.
+ * Collects the currencies of the amounts in a sum, from fields with names such as {@code currency}. Only the
+ * alphabetically first few fields and values are kept, so the result does not depend on the order of entries or shards.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class Currencies {
     static final int FIELD_LENGTH_MAX = 100;
     static final int VALUE_LENGTH_MAX = 24;
-    private static final int KEPT = 5;
+    private static final int KEPT_MAX = 5;
     private static final int BYTES_OF_VALUE = 300;
     private static final Pattern NAME =
             Pattern.compile("(?<!con|re)currency|w(ä|ae)hrung|(?<![a-z])(ccy|curr?|devise|divisa|mon?eda"
@@ -29,7 +29,10 @@ final class Currencies {
         return NAME.matcher(name.toLowerCase(Locale.ROOT)).find();
     }
 
-    /** Ignores a text with digits, such as a rate. In German, "Valuta" is a date. */
+    /**
+     * Records a value of a currency field. Values with digits are ignored, because they are exchange rates or dates: in
+     * German, "Valuta" is a date.
+     */
     void add(String field, String text) {
         String value = text.trim().toUpperCase(Locale.ROOT);
         if (!value.isEmpty() && value.chars().noneMatch(c -> c >= '0' && c <= '9')) {
@@ -43,10 +46,10 @@ final class Currencies {
 
     private void keep(String field, String value) {
         TreeSet<String> known = values.computeIfAbsent(field, unused -> new TreeSet<>());
-        if (known.add(value) && known.size() > KEPT) {
+        if (known.add(value) && known.size() > KEPT_MAX) {
             known.pollLast();
         }
-        if (values.size() > KEPT) {
+        if (values.size() > KEPT_MAX) {
             values.pollLastEntry();
         }
     }
@@ -55,7 +58,7 @@ final class Currencies {
         values.clear();
     }
 
-    /** About the memory that the values take. */
+    /** Returns the approximate heap size of the collected currencies, in bytes. */
     int bytes() {
         int count = 0;
         for (TreeSet<String> each : values.values()) {

@@ -5,29 +5,32 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * A field of JSON values, such as {@code customer.id} or {@code date:time}. Every element of an array on the way is a
- * value of the field.
+ * A field of JSON values, such as {@code customer.id} or {@code date:time}. If the path passes through an array, each
+ * element contributes a value to the field.
  *
- * @param path the names that lead to it
- * @param as how its value is read
+ * @param path the names that lead from the top-level object to the field
+ * @param as how the field's values are interpreted
  */
 record Field(List<String> path, Conversion as) {
-    /** Every text, number, true and false at any depth, as a text. Only for the condition {@code contains}. */
+    /**
+     * The wildcard {@code *}: every string, number and boolean at any depth, read as a string. Only the condition
+     * {@code contains} can use it.
+     */
     static final Field ANY = new Field(List.of(), Conversion.NO_CASE);
 
     private static final String PLAIN_SIGNS = "_$@/-";
 
-    /** How the value of a field is read. */
+    /** How the JSON values of a field are interpreted, as selected by a suffix such as {@code :number}. */
     enum Conversion {
-        /** Numbers, texts, true and false, as they are. */
+        /** Accepts numbers, strings and booleans, without conversion. */
         VALUE(""),
-        /** Numbers, and texts that are numbers. */
+        /** Accepts numbers, and strings that contain a number. */
         NUMBER(":number"),
-        /** Texts that are dates or times, such as 2026-06-30 or 2026-06-30T23:59:59Z. */
+        /** Accepts strings that are dates or timestamps, such as 2026-06-30 or 2026-06-30T23:59:59Z. */
         TIME(":time"),
-        /** Texts, as {@link Field#foldCase} changes them. Only for conditions. */
+        /** Accepts strings, and compares them after {@link Field#foldCase}. Only conditions can use this. */
         NO_CASE(":nocase"),
-        /** True for anything but null and the empty text. Only for the condition {@code is empty}. */
+        /** Reads any value except null and the empty string as true. Only the condition {@code is empty} uses this. */
         PRESENCE("");
 
         private final String suffix;
@@ -37,17 +40,23 @@ record Field(List<String> path, Conversion as) {
         }
     }
 
-    /** Copies the path. */
+    /** Makes an immutable copy of the path. */
     public Field {
         path = List.copyOf(path);
     }
 
-    /** Whether an index can have this field. Versions of Java know different letters, so no file has folded texts. */
+    /**
+     * Returns whether a secondary index can contain this field. Case-folded strings are never stored, because case
+     * folding differs between Java versions.
+     */
     boolean isIndexable() {
         return as != Conversion.NO_CASE && as != Conversion.PRESENCE;
     }
 
-    /** The same text for all that differ only in case. On a whole text, the JDK's methods can take quadratic time. */
+    /**
+     * Folds the case of a string, so that strings which differ only in case become equal. It converts one code point at
+     * a time, because the JDK's methods can take quadratic time on a whole string.
+     */
     static String foldCase(String text) {
         StringBuilder folded = new StringBuilder(text.length());
         text.codePoints().forEach(each -> {
@@ -60,7 +69,10 @@ record Field(List<String> path, Conversion as) {
         return folded.toString();
     }
 
-    /** A text in the form in which this field compares it. */
+    /**
+     * Returns a string in the form in which this field compares it: case-folded for {@code :nocase}, and otherwise
+     * unchanged.
+     */
     String compared(String text) {
         return as == Conversion.NO_CASE ? foldCase(text) : text;
     }
@@ -69,7 +81,7 @@ record Field(List<String> path, Conversion as) {
         return Character.isLetterOrDigit(character) || PLAIN_SIGNS.indexOf(character) >= 0;
     }
 
-    /** The field as it is written. */
+    /** Returns the field in query syntax, with quotes around names that need them. */
     @Override
     public String toString() {
         if (path.isEmpty()) {

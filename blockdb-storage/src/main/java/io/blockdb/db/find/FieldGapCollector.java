@@ -19,29 +19,36 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the entries in which the fields of a search are missing or cannot be used.
+ * Counts, for each field of a query, the entries in which that field is missing or has an unusable value. These counts
+ * are the query's <i>gaps</i>, which have nothing to do with recording gaps.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class FieldGapCollector {
-    /** What an entry has in a field. A later constant replaces an earlier one. */
+    /**
+     * What one entry contains in a field. If the field occurs several times, the last applicable constant in this list
+     * wins.
+     */
     enum FieldState {
         NOTHING,
         NULL,
         USABLE,
-        /** A value of another type or form. It counts also beside usable elements of an array. */
+        /** A value of the wrong type or format. It is counted even if other elements of the same array are usable. */
         LEFT_OUT
     }
 
     private static final int SHOWN_MAX = 100;
 
-    /** The nearest name is looked for in so many values, of about so many bytes, with so many names. */
+    /**
+     * The maximum number of values that are sampled to suggest a name for a misspelt field. The next two constants
+     * limit their total size, and the names taken from them.
+     */
     private static final int SAMPLES_MAX = 100;
 
     private static final int SAMPLE_BYTES_MAX = 256 << 10;
     private static final int NAMES_MAX = 500;
 
-    /** So many unknown fields get the nearest name. */
+    /** The maximum number of unknown fields for which a similar name is suggested. */
     private static final int SUGGESTED_MAX = 8;
 
     private List<Count> counts;
@@ -49,17 +56,17 @@ public final class FieldGapCollector {
     private long sampleBytes;
     private long entries;
 
-    /** The state at the last {@link #settle}. */
+    /** The counts at the last call of {@link #settle}, to which the next call may roll back. */
     private List<Count> settled;
 
     private long settledEntries;
 
-    /** The counts of one use of a field. */
+    /** The counts of missing and unusable values for one use of a field in the query. */
     private static final class Count {
         final Field field;
         FieldState seen = FieldState.NOTHING;
 
-        /** A value of the current entry that cannot be used. */
+        /** The current entry's unusable value in this field, shortened for display. */
         @Nullable
         String odd;
 
@@ -93,7 +100,10 @@ public final class FieldGapCollector {
         this.settled = fields.stream().map(Count::new).toList();
     }
 
-    /** Keeps or forgets the entries that were counted since the last call. Returns how many are kept in all. */
+    /**
+     * Commits or, if {@code keep} is false, rolls back the counts since the last call. Returns the total number of
+     * entries that remain counted.
+     */
     long settle(boolean keep) {
         if (entries != settledEntries) {
             settled = keep ? counts : settled;
@@ -104,14 +114,18 @@ public final class FieldGapCollector {
         return entries;
     }
 
-    /** Begins an entry, or forgets what was seen of it. */
+    /** Begins a new entry, or discards what was observed of the current one. */
     void begin() {
         for (Count count : counts) {
             count.seen = FieldState.NOTHING;
         }
     }
 
-    /** @param reader stands at the value */
+    /**
+     * Records one occurrence of a field in the current entry.
+     *
+     * @param reader positioned at the field's value
+     */
     void observe(int field, FieldState seen, FieldReader reader) throws IOException {
         Count count = counts.get(field);
         if (seen.compareTo(count.seen) > 0) {
@@ -129,9 +143,9 @@ public final class FieldGapCollector {
     }
 
     /**
-     * Counts the entry.
+     * Finishes the current entry, and adds its missing and unusable fields to the counts.
      *
-     * @param needed so many of the first fields were needed of it
+     * @param needed the number of leading fields that the query needed from this entry. Later fields cause no gap
      */
     void count(byte[] key, byte @Nullable [] value, int needed) {
         entries++;
@@ -155,7 +169,13 @@ public final class FieldGapCollector {
         }
     }
 
-    /** @param examined how many entries the search has read. An index may have vouched for some of them */
+    /**
+     * Returns a report for each field that was missing or unusable in some entry, with a suggested name if no entry had
+     * it.
+     *
+     * @param examined the number of entries that the query read. It includes entries that a secondary index matched
+     *     without their values being parsed
+     */
     List<Gap> gaps(long examined) {
         Map<Field, Gap> gaps = new LinkedHashMap<>();
         Set<String> names = new LinkedHashSet<>();
@@ -199,7 +219,7 @@ public final class FieldGapCollector {
                 }
             }
         } catch (IOException ignored) {
-            // What is not JSON has no more names.
+            // The sample is not JSON from here on. Keep the names found so far.
         }
     }
 
@@ -211,7 +231,10 @@ public final class FieldGapCollector {
                 .orElse(null);
     }
 
-    /** First come names that differ only in case, then those that have the other one in them. */
+    /**
+     * Returns a comparator that orders names by their case-insensitive edit distance from a field. A name that contains
+     * the field has a distance of at most 2.
+     */
     private static Comparator<String> nearTo(String field) {
         String wanted = shown(field).toLowerCase(Locale.ROOT);
         return Comparator.comparingInt(name -> {
@@ -221,12 +244,13 @@ public final class FieldGapCollector {
         });
     }
 
-    /** The gaps of several ledgers together. */
-    public static List<Gap> merged(List<Hits> parts) {
+    /** Merges the reports of missing and unusable fields in the results of several shards. */
+    public static List<Gap> merged(List<Hits> shardResults) {
         Map<String, Gap> gaps = new LinkedHashMap<>();
-        parts.forEach(part -> part.gaps().forEach(gap -> gaps.merge(gap.field(), gap, FieldGapCollector::both)));
+        shardResults.forEach(
+                part -> part.gaps().forEach(gap -> gaps.merge(gap.field(), gap, FieldGapCollector::merge)));
         return gaps.values().stream()
-                .map(gap -> !gap.unknown() || parts.stream().allMatch(part -> lacks(part, gap.field()))
+                .map(gap -> !gap.unknown() || shardResults.stream().allMatch(part -> lacks(part, gap.field()))
                         ? gap
                         : new Gap(gap.field(), gap.missing(), gap.unreadable(), gap.key(), gap.value(), false, null))
                 .filter(gap -> gap.unknown() || gap.key() != null)
@@ -239,7 +263,7 @@ public final class FieldGapCollector {
                         .anyMatch(gap -> gap.unknown() && gap.field().equals(field));
     }
 
-    private static Gap both(Gap a, Gap b) {
+    private static Gap merge(Gap a, Gap b) {
         Gap example = a.key() == null || (a.value() == null && b.value() != null) ? b : a;
         boolean unknown = a.unknown() && b.unknown();
         String nearest = Arrays.stream(new String[] {a.nearest(), b.nearest()})

@@ -5,29 +5,32 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A condition: the values of a field that are found. All conditions on a field together are one range, so one element
- * of an array must fulfil all of them.
+ * A query condition that restricts a field to a range of values. Comparisons of one field that are joined by
+ * {@code and} become a single range, so one element of an array must satisfy all of them.
  *
- * @param from the first value, encoded by {@link OrderedEncoding}
- * @param to the first value behind the range; null for none
+ * @param from the inclusive lower bound, encoded by {@link OrderedEncoding}
+ * @param to the exclusive upper bound, or null if there is none
  */
 record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements WhereClause.Expression {
     private static final byte[] FIRST = {};
 
-    /** Ten times the longest number in a value. Parsing takes quadratic time. */
+    /**
+     * The maximum length of a number in a condition, which is ten times the limit for stored values. It is limited
+     * because parsing takes quadratic time.
+     */
     private static final int NUMBER_LENGTH_MAX = 10_000;
 
-    /** Every value of a field. */
+    /** Returns the range that contains every value of a field. */
     static FieldRange all(Field field) {
         return new FieldRange(field, FIRST, null);
     }
 
-    /** The condition {@code is not empty}. */
+    /** Returns the range that represents the condition {@code is not empty}. */
     static FieldRange present(Field field) {
         return new FieldRange(new Field(field.path(), Field.Conversion.PRESENCE), OrderedEncoding.bool(true), null);
     }
 
-    /** Reads what follows the field in a comparison, such as {@code >= 1000}. */
+    /** Parses the operator and operand that follow a field in a comparison, such as {@code >= 1000}. */
     static FieldRange read(Field field, QueryTokenizer in) {
         if (in.take("starts with")) {
             byte[] prefix = OrderedEncoding.textPrefix(text(field, in));
@@ -48,7 +51,10 @@ record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements Whe
         return new FieldRange(field, below ? type : value.from, equal ? value.to : value.from);
     }
 
-    /** Reads the text that a field has at its beginning, or anywhere. */
+    /**
+     * Parses the quoted operand of {@code starts with} or {@code contains}, and folds its case if the field requires
+     * that.
+     */
     static String text(Field field, QueryTokenizer in) {
         if (field.as() == Field.Conversion.NUMBER || field.as() == Field.Conversion.TIME || !in.isQuoted()) {
             throw in.expected("a text in quotes, and a field without a type,");
@@ -58,7 +64,7 @@ record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements Whe
         return field.compared(text);
     }
 
-    /** Reads a value. A date is equal to every time of its day. */
+    /** Parses a literal, and returns the range of values that equal it. A date equals every time on that day. */
     static FieldRange equalTo(Field field, QueryTokenizer in) {
         boolean isText = in.isQuoted();
         if (!isText && field.as() == Field.Conversion.NO_CASE) {
@@ -69,7 +75,8 @@ record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements Whe
             byte[] value = switch (field.as()) {
                 case TIME -> OrderedEncoding.time(FieldTimeParser.micros(word));
                 case NUMBER -> number(word);
-                case VALUE, NO_CASE, PRESENCE -> isText ? OrderedEncoding.text(field.compared(word)) : plain(word);
+                case VALUE, NO_CASE, PRESENCE ->
+                    isText ? OrderedEncoding.text(field.compared(word)) : unquotedLiteral(word);
             };
             in.skipSpace();
             boolean isDay = field.as() == Field.Conversion.TIME && FieldTimeParser.isDate(word);
@@ -91,7 +98,7 @@ record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements Whe
         }
     }
 
-    private static byte[] plain(String word) {
+    private static byte[] unquotedLiteral(String word) {
         return switch (word) {
             case "true" -> OrderedEncoding.bool(true);
             case "false" -> OrderedEncoding.bool(false);
@@ -107,17 +114,17 @@ record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements Whe
         return OrderedEncoding.number(new BigDecimal(word));
     }
 
-    /** The type of the values, as {@link OrderedEncoding} names it. */
+    /** Returns the type of the range's values: a type tag of {@link OrderedEncoding}. */
     int type() {
         return from[0];
     }
 
-    /** Whether a condition is a range of the same field and type. */
+    /** Returns whether a condition is a range of the same field and value type as this one. */
     boolean isAlike(WhereClause.Expression test) {
         return test instanceof FieldRange other && other.field.equals(field) && other.type() == type();
     }
 
-    /** The smallest range that has both. */
+    /** Returns the smallest range that contains both this range and the other one. */
     FieldRange around(FieldRange other) {
         byte[] end = to == null || (other.to != null && Arrays.compareUnsigned(other.to, to) < 0) ? to : other.to;
         return new FieldRange(field, Arrays.compareUnsigned(from, other.from) < 0 ? from : other.from, end);
@@ -128,19 +135,22 @@ record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements Whe
         return new FieldRange(field, Arrays.compareUnsigned(from, other.from) < 0 ? other.from : from, end);
     }
 
-    /** Whether a value is in the range. */
+    /** Returns whether an encoded value lies in this range. */
     boolean contains(byte[] value) {
         return Arrays.compareUnsigned(value, from) >= 0 && (to == null || Arrays.compareUnsigned(value, to) < 0);
     }
 
-    /** Whether the range has one value, so that all entries found are equal in this field. */
+    /** Returns whether this range contains exactly one value, as for an equality condition. */
     boolean isSingle() {
-        byte[] behind = OrderedEncoding.prefixSuccessor(from);
-        return to != null && behind != null && from.length > 1 && Arrays.equals(behind, to) && isWhole();
+        byte[] successor = OrderedEncoding.prefixSuccessor(from);
+        return to != null && successor != null && from.length > 1 && Arrays.equals(successor, to) && isCompleteValue();
     }
 
-    /** Whether {@link #from} is a whole value, and not the beginning of texts. */
-    private boolean isWhole() {
+    /**
+     * Returns whether {@link #from} is a complete encoded value, rather than the string prefix of a
+     * {@code starts with}.
+     */
+    private boolean isCompleteValue() {
         return from[0] != OrderedEncoding.TEXT
                 || (from.length > 2 && from[from.length - 2] == 0 && from[from.length - 1] == 1);
     }

@@ -19,9 +19,10 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads some fields of JSON values, in one pass over each.
+ * Extracts a fixed set of fields from JSON values, in one streaming pass over each value, and passes them to a
+ * {@link Sink}.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class FieldReader {
     private static final int DEPTH_MAX = 1000;
@@ -31,13 +32,15 @@ final class FieldReader {
     private static final int EXPONENT_LENGTH_MAX = 9;
     private static final int TOKENS_BETWEEN_REPORTS = 1024;
 
-    /** Jackson limits names from version 2.16 on. */
+    /** Whether the Jackson on the class path can limit the length of field names, which it can from version 2.16. */
     private static final boolean LIMITS_NAMES = PackageVersion.VERSION.getMinorVersion() >= 16;
 
     /**
-     * Reads UTF-8 without looking for another encoding, which would take a fifth of the time. Unique indexes decide by
-     * what it reads. So the limits are not the defaults, which a program can change, and collisions in the table of
-     * names, whose seed is random, are no error. Without that table, Jackson would read invalid UTF-8 in another way.
+     * The template for JSON parsers. They read UTF-8 without charset detection, which would take a fifth of the time.
+     *
+     * <p>Unique indexes depend on the parse result, so it must be deterministic. The limits are therefore explicit,
+     * because an application can change Jackson's defaults. Collisions in Jackson's symbol table are not an error,
+     * because its seed is random. The table stays enabled, because without it Jackson treats invalid UTF-8 differently.
      */
     private static final JsonFactory JSON = JsonFactory.builder()
             .disable(JsonFactory.Feature.CHARSET_DETECTION)
@@ -46,18 +49,21 @@ final class FieldReader {
             .streamReadConstraints(limits())
             .build();
 
-    /** A factory keeps the names that its parsers have read. So a new one replaces it after this number of bytes. */
-    private static final int BYTES_OF_FACTORY = 256 << 10;
+    /**
+     * The number of parsed bytes after which the shared parser factory is replaced. A factory retains every field name
+     * that its parsers have read, so this bounds its memory.
+     */
+    private static final int BYTES_PER_FACTORY = 256 << 10;
 
     private static final AtomicLong BYTES_READ = new AtomicLong();
     private static volatile JsonFactory factory = JSON.copy();
 
     private final Node root = new Node();
 
-    /** Stands for the places that lead to no named field. */
+    /** The sentinel node for all JSON paths that lead to none of the requested fields. */
     private final Node elsewhere = new Node();
 
-    /** The number of {@link Field#ANY}, or -1. */
+    /** The index of the wildcard {@link Field#ANY} among the requested fields, or -1 if it was not requested. */
     private final int anyField;
 
     private final Sink sink;
@@ -67,55 +73,67 @@ final class FieldReader {
     private int namesKept;
     private boolean reportsMissing;
 
-    /** How many objects, arrays and plain values were read, in all JSON values. */
-    private long places;
+    /** The number of objects, arrays and scalars read so far, across all values. It gives each of them a unique id. */
+    private long nodesRead;
 
     private @Nullable JsonParser current;
 
-    /** Receives the values of fields. */
+    /** Receives the values of the requested fields while a JSON value is parsed. */
     @FunctionalInterface
     interface Sink {
         /**
-         * @param field the number of the field
-         * @param encoded its value, encoded by {@link OrderedEncoding}
+         * Receives one value of a field.
+         *
+         * @param field the field's index among the requested fields
+         * @param encoded the value, encoded by {@link OrderedEncoding}
          */
         void value(int field, byte[] encoded) throws IOException;
 
         /**
-         * The field is there, but has no value of its type.
+         * Reports an occurrence of a field that is not a value of the field's type.
          *
-         * @param empty whether it is null, or an array, whose elements follow
+         * @param empty whether the occurrence is null, or an array whose elements are reported next
          */
         default void other(int field, boolean empty) throws IOException {}
 
-        /** An object, or an element of an array, lacks the field. Only after {@link FieldReader#reportMissing}. */
+        /**
+         * Reports that an object or an array element lacks a field. Called only after
+         * {@link FieldReader#reportMissing}.
+         */
         default void missing(int field) {}
 
-        /** A field that {@link FieldReader#watchCurrenciesOf} asks for has a text. */
+        /** Receives the string in a currency field. Called only after {@link FieldReader#watchCurrenciesOf}. */
         default void currency(String field, String text) {}
     }
 
-    /** A place in the JSON values that leads to fields. */
+    /** A node in the trie of the requested fields' paths. */
     private static final class Node {
         final Map<String, Node> inside = new HashMap<>();
         final List<Target> here = new ArrayList<>(1);
 
-        /** The last object that had this name, as {@link FieldReader#places} has counted it. */
+        /** The id, from {@link FieldReader#nodesRead}, of the last JSON object that contained this node's name. */
         long seenIn;
 
-        /** The path of this object with a dot at its end, if its currencies are wanted. */
+        /**
+         * This node's path with a trailing dot (empty for the root), or null if no currency fields are collected here.
+         */
         @Nullable
         String prefix;
 
-        /** For names that were seen here, the field if it names a currency, and else an empty text. */
+        /**
+         * Caches, for each name seen in this node, its full path if it is a currency field, and otherwise an empty
+         * string.
+         */
         final Map<String, String> currencyFields = new HashMap<>();
     }
 
     private record Target(int field, Field.Conversion as) {}
 
     /**
-     * @param work counts the elements of long values; an exception that it throws ends the reading
-     * @param plainTimes whether dates and times without a zone are times too
+     * Creates a reader for the given fields.
+     *
+     * @param work receives the number of tokens read in long values. It may throw to abort the read
+     * @param plainTimes whether dates, and times without a zone, are accepted as times
      */
     FieldReader(List<Field> fields, Sink sink, IntConsumer work, boolean plainTimes) {
         this.plainTimes = plainTimes;
@@ -133,7 +151,10 @@ final class FieldReader {
         }
     }
 
-    /** Also reports the currencies in the object that has one of the fields, and in the objects around it. */
+    /**
+     * Makes the reader also report the currency fields in the object that contains {@code amount}, and in the enclosing
+     * objects. {@code amount} must be one of the requested fields.
+     */
     void watchCurrenciesOf(Field amount) {
         Node node = root;
         String prefix = "";
@@ -144,7 +165,7 @@ final class FieldReader {
         }
     }
 
-    /** Also reports each place that lacks a field. */
+    /** Makes the reader also report each object or array element that lacks a requested field. */
     void reportMissing() {
         reportsMissing = true;
     }
@@ -166,9 +187,9 @@ final class FieldReader {
     }
 
     /**
-     * Gives the values of the fields to the sink. A field that is missing or null has none.
+     * Parses a value, and passes the requested fields to the sink. A missing or null field yields no value.
      *
-     * @return false if the value is not JSON; what the sink has received is then void
+     * @return false if the value is not a JSON object or array. The caller must then discard what the sink has received
      */
     boolean read(byte[] value) {
         if (!mayHaveFields(value)) {
@@ -181,7 +202,7 @@ final class FieldReader {
             read(json, root);
             return json.nextToken() == null;
         } catch (IOException e) {
-            return false; // It is not JSON.
+            return false; // The value is not JSON.
         }
     }
 
@@ -207,25 +228,25 @@ final class FieldReader {
             checkNames(value);
         }
         JsonFactory used = factory;
-        if (BYTES_READ.addAndGet(value.length) > BYTES_OF_FACTORY) {
+        if (BYTES_READ.addAndGet(value.length) > BYTES_PER_FACTORY) {
             BYTES_READ.set(0);
             factory = JSON.copy();
         }
         return used.createParser(value);
     }
 
-    /** The value that the sink is receiving, as it is written. A text has no quotes. */
+    /** Returns the value that the sink is currently receiving, as it is written in the JSON. A string has no quotes. */
     String text() throws IOException {
         JsonParser json = Objects.requireNonNull(current);
         return json.hasToken(JsonToken.START_OBJECT) ? "{…}" : json.getText();
     }
 
-    /** Whether that value is a text. */
+    /** Returns whether the value that the sink is currently receiving is a string. */
     boolean isAtText() {
         return Objects.requireNonNull(current).hasToken(JsonToken.VALUE_STRING);
     }
 
-    /** Whether it is an array, whose elements follow. */
+    /** Returns whether the sink is currently receiving the start of an array, whose elements are reported next. */
     boolean isAtArray() {
         return Objects.requireNonNull(current).hasToken(JsonToken.START_ARRAY);
     }
@@ -239,7 +260,7 @@ final class FieldReader {
         return false;
     }
 
-    /** Reads the value whose first token is the current one. */
+    /** Reads the JSON value that begins at the parser's current token, and whose path corresponds to {@code node}. */
     private void read(JsonParser json, Node node) throws IOException {
         if (++tokens % TOKENS_BETWEEN_REPORTS == 0) {
             work.accept(TOKENS_BETWEEN_REPORTS);
@@ -259,12 +280,12 @@ final class FieldReader {
         if (anyField >= 0 && token.isScalarValue() && token != JsonToken.VALUE_NULL) {
             sink.value(anyField, OrderedEncoding.text(json.getText()));
         }
-        long place = ++places;
+        long nodeId = ++nodesRead;
         if (token == JsonToken.START_ARRAY) {
             while (json.nextToken() != JsonToken.END_ARRAY) {
                 read(json, node);
             }
-            if (reportsMissing && places == place) {
+            if (reportsMissing && nodesRead == nodeId) {
                 missing(node);
             }
         } else if (token == JsonToken.START_OBJECT) {
@@ -278,14 +299,14 @@ final class FieldReader {
                 if (inside == elsewhere && anyField < 0) {
                     json.skipChildren();
                 } else {
-                    inside.seenIn = place;
+                    inside.seenIn = nodeId;
                     read(json, inside);
                 }
             }
         }
         if (reportsMissing && token != JsonToken.START_ARRAY) {
             for (Node inside : node.inside.values()) {
-                if (inside.seenIn != place) {
+                if (inside.seenIn != nodeId) {
                     missing(inside);
                 }
             }
@@ -314,7 +335,7 @@ final class FieldReader {
                 default -> null;
             };
         } catch (IllegalArgumentException e) {
-            return null; // The text has another type, or the number has too large an exponent.
+            return null; // The string is not a number or time as required, or an exponent is too large.
         }
     }
 
@@ -325,7 +346,7 @@ final class FieldReader {
                 : decimal(json.getText());
     }
 
-    /** Refuses what takes long to parse, and what versions of Java parse differently. */
+    /** Encodes a decimal number. Rejects input that is slow to parse, or that Java versions parse differently. */
     private static byte[] decimal(String text) {
         int exponent = Math.max(text.indexOf('e'), text.indexOf('E'));
         boolean plain = text.length() <= NUMBER_LENGTH_MAX

@@ -3,7 +3,10 @@ package io.blockdb.db.find;
 import io.blockdb.base.TimeText;
 import io.blockdb.base.ZoneNames;
 
-/** The times of fields and conditions. A date is its beginning, and a time without a zone is in UTC. */
+/**
+ * Parses the dates and times in JSON fields and query conditions. A date means midnight at its start, and a time
+ * without a zone is in UTC.
+ */
 final class FieldTimeParser {
     static final long MICROS_OF_DAY = 86_400_000_000L;
 
@@ -11,20 +14,24 @@ final class FieldTimeParser {
 
     private FieldTimeParser() {}
 
-    /** Whether a text that {@link #micros} reads has no time of the day. */
+    /** Returns whether a string that {@link #micros} accepts is a date without a time of day. */
     static boolean isDate(String text) {
         return text.length() == DATE_LENGTH;
     }
 
-    /** @throws IllegalArgumentException if the text is neither a date nor a time */
+    /**
+     * Parses a date or a time, and returns microseconds since the Unix epoch.
+     *
+     * @throws IllegalArgumentException if the string is neither
+     */
     static long micros(String text) {
         if (isDate(text)) {
             return TimeText.parse(text + "T00:00Z");
         }
         int blank = text.lastIndexOf(' ');
         String zone = blank > DATE_LENGTH ? ZoneNames.toOffset(text.substring(blank + 1)) : "";
-        boolean apart = zone.equals("Z") || zone.startsWith("+") || zone.startsWith("-");
-        String time = (apart ? text.substring(0, blank) + zone : text).replace(' ', 'T');
+        boolean hasSeparateZone = zone.equals("Z") || zone.startsWith("+") || zone.startsWith("-");
+        String time = (hasSeparateZone ? text.substring(0, blank) + zone : text).replace(' ', 'T');
         boolean hasZone = time.endsWith("Z")
                 || time.endsWith("z")
                 || Math.max(time.lastIndexOf('+'), time.lastIndexOf('-')) > DATE_LENGTH;

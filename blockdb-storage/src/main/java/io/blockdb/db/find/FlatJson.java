@@ -16,25 +16,34 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Takes a JSON object apart into its innermost fields. An array and an empty object stay whole. */
+/** Flattens a JSON object into its leaf fields, keyed by dotted path. Arrays and empty objects count as leaves. */
 public final class FlatJson {
     private static final JsonFactory JSON = new JsonFactory();
     private static final int BYTES_MAX = 128 << 10;
 
-    /** Each name repeats those around it, so all names can be much longer than the value. */
-    private static final int NAMES_MAX = 4 * BYTES_MAX;
+    /**
+     * The maximum total length of all paths, in characters. Each path repeats the enclosing names, so together they can
+     * be much longer than the value.
+     */
+    private static final int PATHS_LENGTH_MAX = 4 * BYTES_MAX;
 
     private final Map<String, String> fields = new HashMap<>();
-    private long names;
+    private long pathsLength;
 
     private FlatJson() {}
 
-    /** The JSON of each field by its name. Null if the value is no object, is too large, or has a field twice. */
+    /**
+     * Returns the JSON of each leaf field by its path. Returns null if the value is null, is not an object, is too
+     * large, or has a duplicate field.
+     */
     public static @Nullable Map<String, String> of(byte @Nullable [] value) {
         return value == null || value.length > BYTES_MAX ? null : ofAnyLength(value);
     }
 
-    /** As {@link #of}, but only the names can be too long. */
+    /**
+     * Flattens a value like {@link #of}, but without a limit on its size. The total length of the paths is still
+     * limited.
+     */
     public static @Nullable Map<String, String> ofAnyLength(byte[] value) {
         FlatJson flat = new FlatJson();
         try (JsonParser in = FieldReader.parser(value)) {
@@ -42,11 +51,11 @@ public final class FlatJson {
                     ? flat.fields
                     : null;
         } catch (IOException e) {
-            return null; // It is not JSON.
+            return null; // The value is not JSON.
         }
     }
 
-    /** The JSON of each element of an array; null if the text is no array. */
+    /** Returns the JSON of each element of an array, or null if the string is not a JSON array. */
     public static @Nullable List<String> elements(@Nullable String json) {
         if (json == null || !json.startsWith("[")) {
             return null;
@@ -59,7 +68,7 @@ public final class FlatJson {
             }
             return elements;
         } catch (IOException e) {
-            return null; // It is not JSON.
+            return null; // The string is not JSON.
         }
     }
 
@@ -71,7 +80,10 @@ public final class FlatJson {
         return text.toString();
     }
 
-    /** Reads the value of a field. Returns false to give up. */
+    /**
+     * Adds the leaves of the parser's current value under a path. Returns false if a field is duplicated or the paths
+     * are too long.
+     */
     private boolean read(JsonParser in, String path) throws IOException {
         if (in.currentToken() != JsonToken.START_OBJECT) {
             fields.put(path, compact(in));
@@ -80,9 +92,9 @@ public final class FlatJson {
         Set<String> seen = new HashSet<>();
         for (String name = in.nextFieldName(); name != null; name = in.nextFieldName()) {
             String inner = (path.isEmpty() ? "" : path + ".") + new Field(List.of(name), Field.Conversion.VALUE);
-            names += inner.length();
+            pathsLength += inner.length();
             in.nextToken();
-            if (names > NAMES_MAX || !seen.add(name) || !read(in, inner)) {
+            if (pathsLength > PATHS_LENGTH_MAX || !seen.add(name) || !read(in, inner)) {
                 return false;
             }
         }

@@ -17,44 +17,51 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page of groups with their sums and extremes: the first groups behind a position, however many there are. A group
- * that leaves the page never returns to it, so each group of the page has all its entries.
+ * Computes one page of a GROUP BY query, with counts, sums, minimums and maximums, in bounded memory. It keeps only the
+ * first groups after the page's start position, however many groups exist. An evicted group is never readmitted, so
+ * each group on the page includes all its entries.
  *
- * <p>A value is a {@code BigDecimal}, a {@code String} or a {@code Boolean}.
+ * <p>A column's value is a {@code BigDecimal}, a {@code String} or a {@code Boolean}.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class GroupAggregator {
-    /** The most digits of a number on each side of the point. The sum of 1e999999 and 1 would fill the memory. */
+    /**
+     * The maximum number of digits on each side of a number's decimal point. Without it, adding 1 to 1e999999 would
+     * exhaust the memory.
+     */
     private static final int DIGITS_MAX = 100;
 
-    /** The longest encoding of a value. The values of a group are in the cursor of its page. */
+    /**
+     * The maximum length of an encoded value, in bytes. It is limited because a group's values become part of the page
+     * cursor.
+     */
     private static final int LENGTH_MAX = 1000;
 
     private static final long BYTES_MAX = 8 << 20;
     private static final int BYTES_OF_GROUP = 220;
     private static final int BYTES_OF_NUMBER = 200;
 
-    /** In a position, in place of a value. It comes behind all of them. */
+    /** The byte that stands for a missing value in a group's position. It sorts after all values. */
     private static final int ABSENT = 0xff;
 
     private final List<Column> columns;
-    private final int most;
+    private final int maxGroups;
     private final byte @Nullable [] after;
     private final NavigableMap<byte[], Accumulator> groups = new TreeMap<>(Arrays::compareUnsigned);
 
-    /** The most memory of a group, without the values that name it. */
+    /** An upper bound for the heap size of one group in bytes, excluding the values that it is grouped by. */
     private final int groupBytes;
 
-    /** The values of the entry that is being read. */
+    /** The current entry's value for each column, or null where it has none. */
     private final @Nullable Object[] entry;
 
     private final Currencies currenciesOfEntry = new Currencies();
 
-    /** For each column, whether that entry has had a value in it. */
-    private final boolean[] taken;
+    /** For each grouping column, whether the current entry has already supplied a value. */
+    private final boolean[] hasValue;
 
-    /** The first position that was left out, or null. */
+    /** The position of the first group that did not fit on the page, or null if all have so far. */
     private byte @Nullable [] end;
 
     private long bytes;
@@ -69,39 +76,45 @@ public final class GroupAggregator {
         }
     }
 
-    /** @param most the most groups of the page */
-    GroupAggregator(QueryOutputs outputs, int most, byte @Nullable [] after) {
+    /**
+     * Creates an empty page of groups.
+     *
+     * @param maxGroups the maximum number of groups on the page
+     * @param after the position of the previous page's last group, or null for the first page
+     */
+    GroupAggregator(QueryOutputs outputs, int maxGroups, byte @Nullable [] after) {
         this.columns = outputs.columns();
-        this.most = most;
+        this.maxGroups = maxGroups;
         this.after = after;
         this.entry = new Object[columns.size()];
-        this.taken = new boolean[columns.size()];
+        this.hasValue = new boolean[columns.size()];
         this.groupBytes = BYTES_OF_GROUP
                 + columns.stream()
                         .mapToInt(column ->
                                 column.role() == Role.MIN || column.role() == Role.MAX ? LENGTH_MAX : BYTES_OF_NUMBER)
                         .sum();
         if (columns.get(0).role() != Role.GROUP) {
-            add(entry, 0); // As in SQL, a sum of nothing is an answer too.
+            add(entry, 0); // As in SQL, an aggregate without grouping has one row even with no entries.
         }
     }
 
     /**
-     * One page of groups from those of several ledgers. It ends where the first of them ends.
+     * Merges the pages of groups from several shards into one. The result ends where the shortest incomplete page ends,
+     * because later groups may lack entries.
      *
-     * @return the groups, and whether no more follow, in an answer that has nothing else
+     * @return a result in which only the groups and the completeness flag are set
      */
-    public static Hits merged(QueryOutputs outputs, int most, List<Hits> parts) {
-        GroupAggregator all = new GroupAggregator(outputs, most, null);
+    public static Hits merged(QueryOutputs outputs, int maxGroups, List<Hits> shardResults) {
+        GroupAggregator all = new GroupAggregator(outputs, maxGroups, null);
         List<String> names = outputs.names();
-        for (Hits part : parts) {
+        for (Hits part : shardResults) {
             if (!part.complete()) {
                 byte[] last = part.groups().get(part.groups().size() - 1).position();
-                byte[] behind = Arrays.copyOf(last, last.length + 1);
-                all.end = all.end == null || Arrays.compareUnsigned(behind, all.end) < 0 ? behind : all.end;
+                byte[] successor = Arrays.copyOf(last, last.length + 1);
+                all.end = all.end == null || Arrays.compareUnsigned(successor, all.end) < 0 ? successor : all.end;
             }
         }
-        for (Hits part : parts) {
+        for (Hits part : shardResults) {
             for (Hits.Group group : part.groups()) {
                 all.begin();
                 group.currencies().forEach((field, values) -> values.forEach(value -> all.takeCurrency(field, value)));
@@ -111,10 +124,10 @@ public final class GroupAggregator {
         return new Hits(List.of(), 0, all.isComplete(), 0, null, List.of(), all.groups());
     }
 
-    /** Begins an entry. */
+    /** Begins a new entry, and discards the values of the previous one. */
     void begin() {
         Arrays.fill(entry, null);
-        Arrays.fill(taken, false);
+        Arrays.fill(hasValue, false);
         currenciesOfEntry.clear();
     }
 
@@ -123,17 +136,18 @@ public final class GroupAggregator {
     }
 
     /**
-     * Takes a value of the entry. Returns false if the column cannot use it.
+     * Records a value of the current entry for the column with the given index. Returns false if the column cannot use
+     * it.
      *
-     * @param text the value as it is written
+     * @param text the value as it is written in the JSON
      */
     boolean take(int number, byte[] encoded, String text) {
         Column column = columns.get(number);
         Object value = encoded.length > LENGTH_MAX ? null : value(column, encoded, text);
         if (column.role() == Role.GROUP) {
-            // An entry is in one group, or sums of groups would count it twice.
-            boolean unique = !taken[number] || (value != null && value.equals(entry[number]));
-            taken[number] = true;
+            // An entry must belong to only one group, or the groups' sums would count it twice.
+            boolean unique = !hasValue[number] || (value != null && value.equals(entry[number]));
+            hasValue[number] = true;
             entry[number] = unique ? value : null;
             return entry[number] != null;
         }
@@ -142,18 +156,18 @@ public final class GroupAggregator {
     }
 
     private static @Nullable Object value(Column column, byte[] encoded, String text) {
-        boolean names = column.role() == Role.GROUP;
+        boolean isGrouping = column.role() == Role.GROUP;
         if (encoded[0] == OrderedEncoding.NUMBER) {
             BigDecimal number = bounded(new BigDecimal(text.strip()));
-            return number != null && names ? bounded(number.stripTrailingZeros()) : number;
+            return number != null && isGrouping ? bounded(number.stripTrailingZeros()) : number;
         }
         if (column.role() == Role.SUM) {
             return null;
         }
-        if (encoded[0] == OrderedEncoding.TIME && names) {
+        if (encoded[0] == OrderedEncoding.TIME && isGrouping) {
             String time = TimeText.of(FieldTimeParser.micros(text));
             QueryOutputs.Period period = column.period();
-            // The year may have a sign and more digits.
+            // Measure from the T, because the year may have a sign and more than four digits.
             return period == null
                     ? time
                     : time.substring(0, time.indexOf('T') - QueryOutputs.Period.DAY.length + period.length);
@@ -161,7 +175,10 @@ public final class GroupAggregator {
         return encoded[0] == OrderedEncoding.BOOLEAN ? (Object) Boolean.valueOf(text) : text;
     }
 
-    /** A number without an exponent, or null if that takes too many digits. */
+    /**
+     * Returns the number with a non-negative scale, or null if writing it without an exponent would take too many
+     * digits.
+     */
     static @Nullable BigDecimal bounded(BigDecimal number) {
         return number.scale() > DIGITS_MAX || number.precision() - (long) number.scale() > DIGITS_MAX
                 ? null
@@ -193,7 +210,7 @@ public final class GroupAggregator {
         return (column.role() == Role.MIN ? order < 0 : order > 0) ? value : before;
     }
 
-    /** Adds the entry to its group. */
+    /** Adds the current entry to its group, unless that group lies outside the page. */
     void add() {
         add(entry, 1);
     }
@@ -221,7 +238,7 @@ public final class GroupAggregator {
             accumulator.currencies.addAll(currenciesOfEntry);
             bytes += accumulator.currencies.bytes();
         }
-        while (groups.size() > most || (groups.size() > 1 && bytes > BYTES_MAX)) {
+        while (groups.size() > maxGroups || (groups.size() > 1 && bytes > BYTES_MAX)) {
             Map.Entry<byte[], Accumulator> last = groups.pollLastEntry();
             bytes -= size(last.getKey()) + last.getValue().currencies.bytes();
             end = last.getKey();
@@ -245,7 +262,7 @@ public final class GroupAggregator {
         return position.toBytes();
     }
 
-    /** Whether no groups follow behind the page. */
+    /** Returns whether this is the last page of groups. */
     boolean isComplete() {
         return end == null;
     }

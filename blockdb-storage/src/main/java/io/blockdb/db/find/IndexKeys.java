@@ -11,34 +11,39 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that an entry has in an index of some fields. An array gives one key for each element. A value without the
- * first field is not in the index.
- *
+ * Derives the entries that a record has in a secondary index. An array gives one index entry per element. A record
+ * whose value lacks the first indexed field is not in the index. There are two kinds of index key:
  * <pre>
- *   01 | fields, each as {@link OrderedEncoding} encodes it (inverted if it descends), or 05 if it is missing | key
- *   00 | sequence, 8 bytes                 an entry with too long or too many values, which every search must read
+ *   01 | fields | record key    a regular entry. Each field is encoded by {@link OrderedEncoding}, or is 05 if it is
+ *                               missing, and is inverted if it is descending
+ *   00 | sequence, 8 bytes      an overflow ("odd") entry, for a record whose values are too long or too many.
+ *                               Every query must read these
  * </pre>
  *
- * <p>The value is the length of what precedes the key, in 2 bytes, and a byte with bit 0 if the entry has several keys
- * and bit 1 if a field is missing. In the second case it is the key.
+ * <p>The value of a regular entry is the offset of the record key in the index key (2 bytes), followed by a flags byte.
+ * Bit 0 is set if the record has several index entries, and bit 1 if a field is missing. The value of an overflow entry
+ * is the record key.
  *
- * <p>History: version 1, BlockDB 0.1. Version 2 also has dates and times without a zone, and version 3 has times with
- * the name of a zone. They differ only if the index {@link #hasTimes}.
+ * <p>Format version 1 is that of BlockDB 0.1. Version 2 also indexes dates, and times without a zone, and version 3
+ * times with a zone name. The versions differ only if the index {@link #hasTimes}.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class IndexKeys {
     static final int USUAL = 1;
-    private static final int ODD = 0;
+    private static final int OVERFLOW = 0;
     private static final byte[] ABSENT = {5};
     private static final byte[] NO_TAIL = {};
     private static final int SEVERAL = 1;
     private static final int INCOMPLETE = 2;
 
-    /** The longest fields of a usual entry together. */
+    /** The maximum total length of the encoded fields in a regular index key, in bytes. */
     private static final int LENGTH_MAX = 1000;
 
-    /** The most values of a field, and the most combinations of the values of all fields, of a usual entry. */
+    /**
+     * The maximum number of values per field, and of combinations of all fields' values. A record with more gets an
+     * overflow entry.
+     */
     private static final int COUNT_MAX = 1000;
 
     private static final int KEY_LENGTH_MAX = 64_000;
@@ -47,20 +52,20 @@ public final class IndexKeys {
     private final FieldReader reader;
     private final ByteWriter out = new ByteWriter(64);
 
-    /** Null unless the index is unique. */
+    /** Derives the additional keys that enforce uniqueness. Null unless the index is unique. */
     private final @Nullable UniqueClaims claims;
 
-    /** For each field, one of its values, or null. */
-    private final byte[] @Nullable [] only;
+    /** For each field, one of the current record's encoded values, or null if it has none. */
+    private final byte[] @Nullable [] currentValues;
 
-    /** For each field, its values if there are several. */
+    /** All encoded values of each field that occurs more than once in the current record, by field index. */
     private final Map<Integer, TreeSet<byte[]>> several = new HashMap<>();
 
-    private boolean odd;
+    private boolean overflow;
 
     /**
-     * A key and a value of the index. The key is in two parts, so that the elements of an array share the key of their
-     * entry, which may be long. No head is the beginning of another one.
+     * One entry of a secondary index. Its key is split into {@code head} and {@code tail}, so that the entries for an
+     * array's elements can share the record key, which may be long. No head is a prefix of another.
      */
     public record Pair(byte[] head, byte[] tail, byte[] value) {
         public byte[] key() {
@@ -69,30 +74,32 @@ public final class IndexKeys {
     }
 
     /**
-     * @param unique whether the keys include the {@link UniqueClaims}
-     * @param work counts the elements of long values; an exception that it throws ends {@link #of}
+     * Creates the key generator for an index on the given fields.
+     *
+     * @param unique whether to generate the keys of {@link UniqueClaims} too
+     * @param work receives the number of tokens read in long values. It may throw to abort {@link #of}
      */
     public IndexKeys(List<SortField> fields, boolean unique, IntConsumer work) {
         this.claims = unique ? new UniqueClaims(fields) : null;
         this.fields = fields.toArray(new SortField[0]);
-        this.only = new byte[fields.size()][];
+        this.currentValues = new byte[fields.size()][];
         this.reader = new FieldReader(fields.stream().map(SortField::field).toList(), this::take, work, true);
     }
 
-    /** Whether an index of these fields reads times. */
+    /** Returns whether any of the indexed fields is interpreted as a time. */
     public static boolean hasTimes(List<SortField> fields) {
         return fields.stream().anyMatch(each -> each.field().as() == Field.Conversion.TIME);
     }
 
     private void take(int field, byte[] value) {
         if (value.length > LENGTH_MAX) {
-            odd = true;
+            overflow = true;
             return;
         }
         byte[] directed = fields[field].directed(value);
-        byte[] before = only[field];
+        byte[] before = currentValues[field];
         if (before == null) {
-            only[field] = directed;
+            currentValues[field] = directed;
             return;
         }
         TreeSet<byte[]> all = several.computeIfAbsent(field, unused -> new TreeSet<>(Arrays::compareUnsigned));
@@ -100,13 +107,13 @@ public final class IndexKeys {
         if (all.size() < COUNT_MAX) {
             all.add(directed);
         } else {
-            odd = true;
+            overflow = true;
         }
     }
 
-    /** What the index has for an entry, without duplicates and in order. */
+    /** Returns the index entries for a record's key, sequence and value, sorted and without duplicates. */
     public List<Pair> of(byte[] key, long sequence, byte[] json) {
-        List<Pair> pairs = searched(key, sequence, json);
+        List<Pair> pairs = searchEntries(key, sequence, json);
         List<byte[]> claimed = claims == null ? null : claims.of(json);
         if (claimed == null) {
             return pairs;
@@ -116,85 +123,96 @@ public final class IndexKeys {
         return all;
     }
 
-    private List<Pair> searched(byte[] key, long sequence, byte[] json) {
-        Arrays.fill(only, null);
+    private List<Pair> searchEntries(byte[] key, long sequence, byte[] json) {
+        Arrays.fill(currentValues, null);
         several.clear();
-        odd = false;
-        if (!reader.read(json) || (only[0] == null && !odd)) {
+        overflow = false;
+        if (!reader.read(json) || (currentValues[0] == null && !overflow)) {
             return List.of();
         }
-        if (several.isEmpty() && !odd) {
+        if (several.isEmpty() && !overflow) {
             Pair single = pair(key, false);
-            if (!odd) {
+            if (!overflow) {
                 return List.of(single);
             }
         }
         long count = 1;
         for (TreeSet<byte[]> values : several.values()) {
             count *= values.size();
-            odd |= count > COUNT_MAX;
+            overflow |= count > COUNT_MAX;
         }
         List<Pair> pairs = new ArrayList<>();
-        if (!odd) {
+        if (!overflow) {
             combine(0, key, count > 1, pairs);
         }
-        return odd ? List.of(new Pair(new ByteWriter(9).u8(ODD).i64(sequence).toBytes(), NO_TAIL, key)) : pairs;
+        return overflow
+                ? List.of(new Pair(new ByteWriter(9).u8(OVERFLOW).i64(sequence).toBytes(), NO_TAIL, key))
+                : pairs;
     }
 
-    /** Adds a pair for every combination of the values of this field and the later ones. */
+    /** Recursively adds an index entry for every combination of the values of {@code field} and all later fields. */
     private void combine(int field, byte[] key, boolean oneOfSeveral, List<Pair> pairs) {
         TreeSet<byte[]> values = several.get(field);
-        if (odd) {
+        if (overflow) {
             return;
         }
-        if (field == only.length) {
+        if (field == currentValues.length) {
             pairs.add(pair(key, oneOfSeveral));
         } else if (values == null) {
             combine(field + 1, key, oneOfSeveral, pairs);
         } else {
             for (byte[] value : values) {
-                only[field] = value;
+                currentValues[field] = value;
                 combine(field + 1, key, oneOfSeveral, pairs);
             }
         }
     }
 
-    /** The pair for the values in {@link #only}. */
+    /**
+     * Builds the regular index entry for the values in {@link #currentValues}. Sets {@link #overflow} if its key is too
+     * long.
+     */
     private Pair pair(byte[] key, boolean oneOfSeveral) {
-        int marks = oneOfSeveral ? SEVERAL : 0;
+        int flags = oneOfSeveral ? SEVERAL : 0;
         out.clear();
         out.u8(USUAL);
-        for (int i = 0; i < only.length; i++) {
-            byte[] value = only[i];
-            marks |= value == null ? INCOMPLETE : 0;
+        for (int i = 0; i < currentValues.length; i++) {
+            byte[] value = currentValues[i];
+            flags |= value == null ? INCOMPLETE : 0;
             out.bytes(value == null ? fields[i].directed(ABSENT) : value);
         }
         int length = out.size();
-        odd |= length > LENGTH_MAX || length + key.length > KEY_LENGTH_MAX;
-        return new Pair(out.toBytes(), key, new byte[] {(byte) (length >> Byte.SIZE), (byte) length, (byte) marks});
+        overflow |= length > LENGTH_MAX || length + key.length > KEY_LENGTH_MAX;
+        return new Pair(out.toBytes(), key, new byte[] {(byte) (length >> Byte.SIZE), (byte) length, (byte) flags});
     }
 
-    /** Whether an entry of an index must be read by every search. */
+    /**
+     * Returns whether an index key belongs to an overflow entry, whose record has values that are too long or too many
+     * to index. Every query must read such entries.
+     */
     public static boolean isOdd(byte[] indexKey) {
-        return indexKey[0] == ODD;
+        return indexKey[0] == OVERFLOW;
     }
 
-    /** The first key behind those of {@link #isOdd}. */
+    /** Returns the first index key after all overflow entries ({@link #isOdd}). */
     public static byte[] endOfOdd() {
         return new byte[] {USUAL};
     }
 
-    /** Whether the entry has more keys in the index. */
+    /** Returns whether the record of an index entry has further entries in the same index. */
     public static boolean isOneOfSeveral(byte[] indexKey, byte[] indexValue) {
         return !isOdd(indexKey) && (indexValue[2] & SEVERAL) != 0;
     }
 
-    /** Whether the key has all fields of the entry, with their only values. */
+    /**
+     * Returns whether an index key fully describes its record's indexed fields: none is missing, and each has a single
+     * value.
+     */
     public static boolean isComplete(byte[] indexKey, byte[] indexValue) {
         return !isOdd(indexKey) && indexValue[2] == 0;
     }
 
-    /** Whether an entry that was read from an index has the form that {@link #keyOf} and its neighbours rely on. */
+    /** Returns whether a stored index entry has the structure that {@link #keyOf} and the other accessors rely on. */
     public static boolean isWellFormed(byte[] indexKey, byte[] indexValue) {
         if (indexKey.length == 0 || (!isOdd(indexKey) && indexValue.length < 3)) {
             return false;
@@ -207,7 +225,7 @@ public final class IndexKeys {
         return (indexValue[0] & 0xff) << 8 | indexValue[1] & 0xff;
     }
 
-    /** The key of the entry that an entry of an index stands for. */
+    /** Returns the key of the record that an index entry points to. */
     public static byte[] keyOf(byte[] indexKey, byte[] indexValue) {
         return isOdd(indexKey) ? indexValue : Arrays.copyOfRange(indexKey, keyOffset(indexValue), indexKey.length);
     }

@@ -5,24 +5,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of an index that a search reads.
+ * The key range of a secondary index that a query scans.
  *
- * @param beginning what all keys in it begin with: the fields that must be equal
- * @param from its first key
- * @param to the first key behind it
- * @param sorted whether the index has the order of the search
- * @param exact whether every entry in it that has all fields fulfils the conditions
- * @param value how much the index helps; greater is better
+ * @param beginning the prefix of all keys in the range, which encodes the fields that have equality conditions
+ * @param from the inclusive lower bound
+ * @param to the exclusive upper bound
+ * @param sorted whether the range is in the query's sort order
+ * @param exact whether the range covers all range conditions, so that each entry in it with no missing field satisfies
+ *     them
+ * @param value the score by which the planner compares indexes; higher is better
  */
 public record IndexRange(byte[] beginning, byte[] from, byte[] to, boolean sorted, boolean exact, int value) {
-    private static final int OF_EQUAL = 10;
-    private static final int OF_ORDER = 6;
-    private static final int OF_RANGE = 5;
+    private static final int SCORE_PER_EQUALITY = 10;
+    private static final int SCORE_FOR_ORDER = 6;
+    private static final int SCORE_FOR_RANGE = 5;
 
     /**
-     * The part of an index that has every entry of a search.
+     * Returns the range of an index that contains every record which a query can match.
      *
-     * @return null if the index may lack some, because it has only entries with its first field
+     * @return null if the index cannot serve the query. It holds only records that have its first field, so the query
+     *     must filter or sort by that field
      */
     public static @Nullable IndexRange of(List<SortField> index, List<FieldRange> where, List<SortField> order) {
         byte[] beginning = {IndexKeys.USUAL};
@@ -35,25 +37,25 @@ public record IndexRange(byte[] beginning, byte[] from, byte[] to, boolean sorte
         }
         boolean sorted = !order.isEmpty() && index.subList(equal, index.size()).equals(order);
         Field first = index.get(0).field();
-        boolean isWhole = equal > 0
+        boolean containsAllMatches = equal > 0
                 || next != null
                 || order.stream().anyMatch(field -> field.field().equals(first));
-        if (!isWhole) {
+        if (!containsAllMatches) {
             return null;
         }
         byte[] from = beginning;
         byte[] to = OrderedEncoding.prefixSuccessor(beginning);
         if (next != null) {
-            boolean down = index.get(equal).descending();
-            byte[] begin = down ? behindInverted(next.to()) : next.from();
-            byte[] end = down ? behindInverted(next.from()) : next.to();
+            boolean descending = index.get(equal).descending();
+            byte[] begin = descending ? invertedBound(next.to()) : next.from();
+            byte[] end = descending ? invertedBound(next.from()) : next.to();
             from = begin == null ? beginning : OrderedEncoding.joined(beginning, begin);
             to = end == null ? to : OrderedEncoding.joined(beginning, end);
         }
         if (to == null) {
             throw new IllegalStateException("every key of an index begins with less than ff");
         }
-        int value = OF_EQUAL * equal + (next == null ? 0 : OF_RANGE) + (sorted ? OF_ORDER : 0);
+        int value = SCORE_PER_EQUALITY * equal + (next == null ? 0 : SCORE_FOR_RANGE) + (sorted ? SCORE_FOR_ORDER : 0);
         boolean exact = equal + (next == null ? 0 : 1) == where.size();
         return new IndexRange(beginning, from, to, sorted, exact, value);
     }
@@ -67,12 +69,15 @@ public record IndexRange(byte[] beginning, byte[] from, byte[] to, boolean sorte
         return null;
     }
 
-    /** The bound of inverted values that corresponds to a bound of values, in the opposite direction. */
-    private static byte @Nullable [] behindInverted(byte @Nullable [] bound) {
+    /**
+     * Converts a bound for a descending field, whose encoding is inverted: a lower bound becomes the upper bound, and
+     * vice versa. Null means unbounded.
+     */
+    private static byte @Nullable [] invertedBound(byte @Nullable [] bound) {
         return bound == null ? null : OrderedEncoding.prefixSuccessor(OrderedEncoding.inverted(bound));
     }
 
-    /** The fields of an index that would answer a search fast; empty if none would. */
+    /** Returns the fields of a secondary index that would speed up a query, or an empty list if none would. */
     public static List<SortField> suggestedFields(List<FieldRange> where, List<SortField> order) {
         List<SortField> fields = new ArrayList<>();
         for (FieldRange range : where) {

@@ -6,18 +6,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a search must warn of a followed transaction with several users or references. Its entries have one
- * author, which a filter for one of those users or references does not match. The clients for JavaScript and Python
- * have the same rule.
+ * Decides when a filter by author or reference needs a warning. A captured PostgreSQL transaction may have several end
+ * users or references, but its entries record one combined author, which a filter for just one of them does not match.
+ * The JavaScript and Python clients implement the same rule.
  */
 public final class JointAuthors {
-    /** The end user that the command follow records for several. */
+    /** The end user that the PostgreSQL connector records for a transaction with more than one. */
     public static final String SEVERAL_USERS = "several users";
 
-    /** The reference begins with this if the application's message has won over another user of the setting. */
+    /**
+     * The prefix of the reference if an application's message named the user, and overrode a different user in the
+     * setting {@code blockdb.user}.
+     */
     private static final String OVERRULES = "overrules another user";
 
-    /** Verifying clients know these warnings by their first words, so those must not change. */
+    /**
+     * The prefix of all warnings of this class. Verifying clients recognise the warnings by it, so it must not change.
+     */
     public static final String WARNING_START = "The filter leaves out entries ";
 
     private static final String USERS_WARNING = WARNING_START
@@ -32,19 +37,21 @@ public final class JointAuthors {
             + "with several references, which may include this one. Search without the reference."
             + " 'follow --show XID' prints all references of a transaction.";
 
-    /** The follower puts this between references. */
+    /** The separator with which the PostgreSQL connector joins the references of one transaction. */
     private static final String ALSO = "| also ";
 
-    /** It stands for the references that did not fit. */
+    /** The placeholder at the end of a joined reference for the references that did not fit. */
     private static final String OTHERS = ALSO + "others";
 
     private JointAuthors() {}
 
     /**
-     * The warning for an entry that a filter does not match; null if the entry cannot be what was asked for.
+     * Returns the warning for an entry that an author or reference filter has excluded, or null if the entry cannot be
+     * one that the user was looking for.
      *
-     * @param authors as in {@link Author#matches}; empty for all
-     * @param words those that the reference must have; empty for any
+     * @param recorded the entry's recorded author
+     * @param authors the filter's authors, in the syntax of {@link Author#matches}; empty for any
+     * @param words the words that the filter requires in the reference; empty for any
      */
     public static @Nullable String warning(String recorded, List<String> authors, String words) {
         if (!recorded.contains(SEVERAL_USERS) && !recorded.contains(ALSO) && !recorded.contains(OVERRULES)) {
@@ -59,17 +66,18 @@ public final class JointAuthors {
         if (authors.isEmpty() || authors.stream().anyMatch(author::matches)) {
             return REFERENCES_WARNING;
         }
-        String ofUsers = author.endUser().equals(SEVERAL_USERS) ? USERS_WARNING : OVERRULED_WARNING;
+        String usersWarning = author.endUser().equals(SEVERAL_USERS) ? USERS_WARNING : OVERRULED_WARNING;
         for (String text : authors) {
-            Author asked = Author.parse(text);
-            // A login name may have / and #. So /eve#EXT#@corp.example may be one name, without a reference.
-            boolean mayBeName =
-                    asked.hasEndUser() ? asked.reference().contains("#") : !text.isEmpty() && !Principal.isId(text);
+            Author requested = Author.parse(text);
+            // A login name may contain / and #, so /eve#EXT#@corp.example may be a single name without a reference.
+            boolean mayBeName = requested.hasEndUser()
+                    ? requested.reference().contains("#")
+                    : !text.isEmpty() && !Principal.isId(text);
             if (mayBeName && isOfSeveral(author)) {
-                return ofUsers;
+                return usersWarning;
             }
-            if (asked.hasEndUser() && mayInclude(author, asked)) {
-                return asked.endUser().equals(author.endUser()) ? REFERENCES_WARNING : ofUsers;
+            if (requested.hasEndUser() && mayInclude(author, requested)) {
+                return requested.endUser().equals(author.endUser()) ? REFERENCES_WARNING : usersWarning;
             }
         }
         return null;
@@ -79,11 +87,11 @@ public final class JointAuthors {
         return author.endUser().equals(SEVERAL_USERS) || author.reference().startsWith(OVERRULES);
     }
 
-    private static boolean mayInclude(Author author, Author asked) {
-        return (isOfSeveral(author) || asked.endUser().equals(author.endUser()))
-                && (asked.principal().isEmpty() || asked.principal().equals(author.principal()))
-                && (asked.reference().isEmpty()
+    private static boolean mayInclude(Author author, Author requested) {
+        return (isOfSeveral(author) || requested.endUser().equals(author.endUser()))
+                && (requested.principal().isEmpty() || requested.principal().equals(author.principal()))
+                && (requested.reference().isEmpty()
                         || author.reference().contains(OTHERS)
-                        || (ALSO + author.reference() + " | ").contains(ALSO + asked.reference() + " | "));
+                        || (ALSO + author.reference() + " | ").contains(ALSO + requested.reference() + " | "));
     }
 }

@@ -3,19 +3,26 @@ package io.blockdb.db.find;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Finds where two lists differ, by their longest common subsequence. */
+/** Computes the differences between two lists from their longest common subsequence. */
 public final class ListDiff {
-    /** The most pairs of elements that are compared. The equal elements at both ends do not count. */
+    /**
+     * The maximum product of the two lists' lengths, after their common prefix and suffix are removed. It bounds the
+     * dynamic programming table.
+     */
     private static final long PAIRS_MAX = 250_000;
 
     /**
-     * Neighbouring elements that were replaced by others, and the indexes at which both begin. One side may be empty.
+     * A hunk of the diff: consecutive elements at {@code oldIndex} that were replaced by those at {@code newIndex}.
+     * Either list may be empty.
      */
     public record Edit(int oldIndex, List<String> removed, int newIndex, List<String> added) {}
 
     private ListDiff() {}
 
-    /** The edits in their order. None if the lists are equal, or differ over too long a stretch. */
+    /**
+     * Returns the edits that turn {@code before} into {@code after}, in order. The list is empty if they are equal, or
+     * differ over too long a stretch.
+     */
     public static List<Edit> between(List<String> before, List<String> after) {
         int start = 0;
         int oldEnd = before.size();
@@ -35,7 +42,7 @@ public final class ListDiff {
     private static List<Edit> edits(List<String> before, List<String> after, int offset) {
         int[][] common = commonLengths(before, after);
         List<Edit> edits = new ArrayList<>();
-        // Each round passes the elements that differ, and then one that both lists have.
+        // Each iteration skips a run of differing elements, and then one common element.
         for (int i = 0, j = 0; i < before.size() || j < after.size(); i++, j++) {
             int oldStart = i;
             int newStart = j;
@@ -58,7 +65,10 @@ public final class ListDiff {
         return edits;
     }
 
-    /** For each two indexes, the length of the longest common subsequence from there on. */
+    /**
+     * Returns the table whose cell {@code [i][j]} is the length of the longest common subsequence of the suffixes that
+     * begin at i and j.
+     */
     private static int[][] commonLengths(List<String> before, List<String> after) {
         int[][] common = new int[before.size() + 1][after.size() + 1];
         for (int i = before.size() - 1; i >= 0; i--) {

@@ -7,22 +7,21 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes the value of a field as bytes whose order is that of the values: false, true, numbers, text by code points,
- * times. No encoding is the beginning of another one, so several of them in a row are still in order.
- *
+ * An order-preserving encoding of field values. Compared as unsigned bytes, the values sort as false, true, numbers,
+ * strings by code point, and times. The encoding is prefix-free, so a concatenation of several values also sorts
+ * correctly.
  * <pre>
  *   10 00 / 10 01                            false / true
  *   20 02                                    0
  *   20 03 exponent digits 00                 a positive number 0.d1d2… * 10^exponent without trailing zeros
- *   20 01 exponent digits 00                 a negative number: the bytes after 01 are those of its amount, inverted
- *   30 UTF-8 with 00 ff for each 00, 00 01   text
+ *   20 01 exponent digits 00                 a negative number: its magnitude, with the bytes after 01 inverted
+ *   30 UTF-8 with 00 ff for each 00, 00 01   a string
  *   40 time + 2^63, 8 bytes                  a time in microseconds since the Unix epoch
- *
  *   exponent: 80 + exponent from -100 to 100; else f0 (or 10, if it is negative) and the exponent + 2^63, 8 bytes
- *   digits: for each two digits, their number + 1
+ *   digits: one byte for each pair of decimal digits, which is their value + 1
  * </pre>
  *
- * <p>History: version 1, BlockDB 0.1.
+ * <p>This is version 1 of the format, which all releases from BlockDB 0.1 use.
  */
 final class OrderedEncoding {
     static final int BOOLEAN = 0x10;
@@ -114,7 +113,7 @@ final class OrderedEncoding {
         return text(value, true);
     }
 
-    /** The beginning of the encodings of all texts that begin with this one. */
+    /** Returns the common prefix of the encodings of all strings that begin with {@code value}. */
     static byte[] textPrefix(String value) {
         return text(value, false);
     }
@@ -140,7 +139,7 @@ final class OrderedEncoding {
         return bytes;
     }
 
-    /** The encoding for an order from the greatest value to the smallest. */
+    /** Returns a copy of an encoded value with all bits inverted, which sorts in descending order. */
     static byte[] inverted(byte[] encoded) {
         byte[] bytes = encoded.clone();
         invert(bytes, 0);
@@ -159,7 +158,10 @@ final class OrderedEncoding {
         }
     }
 
-    /** The smallest bytes that are greater than everything that begins with a prefix; null if there are none. */
+    /**
+     * Returns the smallest byte string that is greater than every string with the given prefix, or null if there is
+     * none.
+     */
     static byte @Nullable [] prefixSuccessor(byte[] prefix) {
         int end = prefix.length;
         while (end > 0 && prefix[end - 1] == (byte) 0xff) {
@@ -168,8 +170,8 @@ final class OrderedEncoding {
         if (end == 0) {
             return null;
         }
-        byte[] behind = Arrays.copyOf(prefix, end);
-        behind[end - 1]++;
-        return behind;
+        byte[] successor = Arrays.copyOf(prefix, end);
+        successor[end - 1]++;
+        return successor;
     }
 }

@@ -5,11 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@code Query} with its conditions, its order and its outputs parsed.
+ * The parsed form of a {@code Query}: its conditions, sort order and output columns.
  *
- * @param isCounting whether every entry is visited and none is listed, as for groups
- * @param after where a list of entries continues
- * @param afterGroup where a list of groups continues
+ * @param isCounting whether all matches are only counted or aggregated, and none is listed
+ * @param after the {@link SearchPosition} after which a list of entries continues; null for the first page
+ * @param afterGroup the position after which a list of groups continues; null for the first page
  */
 public record ParsedQuery(
         TableName table,
@@ -22,12 +22,14 @@ public record ParsedQuery(
         boolean mayUseIndex,
         byte @Nullable [] after,
         byte @Nullable [] afterGroup) {
-    /** The conditions that an index can serve. */
+    /** Returns the range conditions, which a secondary index can serve. */
     public List<FieldRange> ranges() {
         return where.ranges();
     }
 
-    /** Whether the search needs more of a value than its ranges and its order. */
+    /**
+     * Returns whether the query must parse each value, because it has output columns or conditions other than ranges.
+     */
     public boolean needsValues() {
         return !where.rest().isEmpty() || !outputs.columns().isEmpty();
     }

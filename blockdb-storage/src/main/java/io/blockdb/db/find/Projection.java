@@ -15,10 +15,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes one field out of a JSON value, as it is stored. If an array is on the way to it, the result is an array of what
- * the elements have there.
+ * Extracts one field from a JSON value for output, without type conversion. If the field's path passes through an
+ * array, the result is an array of the elements' values.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class Projection {
     private static final JsonFactory JSON = new JsonFactory();
@@ -38,9 +38,10 @@ public final class Projection {
     }
 
     /**
-     * The fields of a value by their names. All are null if the value is not JSON.
+     * Extracts a query's output columns from a value, by column name. All are null if the value is not JSON.
      *
-     * @param lengthMax the most characters of all fields. Fields that lie inside each other repeat parts of the value
+     * @param lengthMax the maximum total length of the columns, in characters. It is needed because nested columns
+     *     repeat parts of the value
      */
     public static Map<String, @Nullable Object> of(QueryOutputs outputs, byte @Nullable [] value, long lengthMax) {
         Map<String, @Nullable Object> fields = new LinkedHashMap<>();
@@ -61,7 +62,7 @@ public final class Projection {
         try (JsonParser in = FieldReader.parser(value)) {
             return new Projection(in, field.path()).read();
         } catch (IOException e) {
-            return null; // It is not JSON.
+            return null; // The value is not JSON.
         }
     }
 
@@ -110,13 +111,13 @@ public final class Projection {
             try {
                 return GroupAggregator.bounded(new BigDecimal(in.getText()));
             } catch (NumberFormatException e) {
-                return null; // Its exponent is too large.
+                return null; // The number's exponent is too large.
             }
         }
         return token.isBoolean() ? (Object) in.getBooleanValue() : token.isScalarValue() ? in.getText() : null;
     }
 
-    /** Copies the current value. Numbers keep their digits. */
+    /** Copies the parser's current JSON value to a generator. Numbers are copied exactly as they are written. */
     static void copy(JsonParser in, JsonGenerator out) throws IOException {
         int open = 0;
         do {

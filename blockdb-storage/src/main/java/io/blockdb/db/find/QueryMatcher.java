@@ -15,13 +15,13 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells whether JSON values fulfil conditions, and where they belong in an order. It also adds up the fields of a
- * query, and counts the fields that it could not read.
+ * Evaluates a query on JSON values, one at a time: tests the conditions with SQL's three-valued logic, and computes the
+ * sort key. It also aggregates groups, and counts missing or unusable fields (gaps).
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class QueryMatcher {
-    // With this order, "and" is the minimum and "or" the maximum.
+    // Three-valued logic. With this numbering, "and" is the minimum and "or" the maximum.
     private static final int FALSE = 0;
     private static final int UNKNOWN = 1;
     private static final int TRUE = 2;
@@ -29,35 +29,44 @@ public final class QueryMatcher {
     private final ParsedQuery query;
     private final IntConsumer work;
     private final List<FieldUsage> uses;
-    private final List<FieldUsage> places = new ArrayList<>();
-    private final IntSupplier rest;
+    private final List<FieldUsage> sortUsages = new ArrayList<>();
+    private final IntSupplier residualCondition;
 
-    /** The fields of the uses, and then those of the outputs. */
+    /** The fields to read from each value: first one for each element of {@link #uses}, and then the output columns. */
     private final List<Field> fields = new ArrayList<>();
 
     private final FieldReader reader;
     private FieldGapCollector gapCollector;
     private @Nullable GroupAggregator aggregator;
 
-    /** What the conditions and the order need of one field. */
+    /** How the conditions and the sort order use one field. */
     private static final class FieldUsage {
         final List<Leaf> leaves = new ArrayList<>(0);
 
-        /** Every entry found has a value in it. */
+        /**
+         * The range in which a matching record must have a value of this field, or null if there is no such
+         * requirement.
+         */
         @Nullable
         FieldRange range;
 
         @Nullable
         SortField direction;
 
-        /** A bit for each type that is compared; 0 if the field only sorts. */
+        /** A bit set of the value types that conditions compare this field with; 0 if the field is only sorted by. */
         int types;
 
-        /** The value that comes first of those in the range; null if there is none yet. */
+        /**
+         * The current record's first value in {@link #range}, in sort order and encoded for it; null if none was found
+         * yet.
+         */
         byte @Nullable [] first;
     }
 
-    /** A comparison outside the ranges. It is unknown until the field has a value of its type. */
+    /**
+     * A comparison that is not one of the query's top-level ranges. Its state is unknown until the field yields a value
+     * of the comparison's type.
+     */
     private static final class Leaf {
         final Expression test;
         final int type;
@@ -69,7 +78,11 @@ public final class QueryMatcher {
         }
     }
 
-    /** @param work counts the elements of long values; an exception that it throws ends {@link #place} */
+    /**
+     * Creates the matcher for a query.
+     *
+     * @param work receives units of work as long values are read. It may throw to abort {@link #place}
+     */
     public QueryMatcher(ParsedQuery query, IntConsumer work) {
         this.query = query;
         this.work = work;
@@ -77,12 +90,13 @@ public final class QueryMatcher {
         for (FieldRange range : query.ranges()) {
             use(byField, range.field(), range.type()).range = range;
         }
-        this.rest = compiled(new WhereClause.Junction(true, query.where().rest()), byField);
+        this.residualCondition =
+                compiled(new WhereClause.Junction(true, query.where().rest()), byField);
         for (SortField order : query.sortFields()) {
             FieldUsage usage = byField.computeIfAbsent(order.field(), unused -> new FieldUsage());
             usage.range = usage.range == null ? FieldRange.all(order.field()) : usage.range;
             usage.direction = order;
-            places.add(usage);
+            sortUsages.add(usage);
         }
         this.uses = List.copyOf(byField.values());
         fields.addAll(byField.keySet());
@@ -92,10 +106,10 @@ public final class QueryMatcher {
                 .filter(column -> column.role() == QueryOutputs.Role.SUM)
                 .forEach(column -> reader.watchCurrenciesOf(column.field()));
         this.gapCollector = new FieldGapCollector(fields);
-        this.aggregator = newTotals(query);
+        this.aggregator = newAggregator(query);
     }
 
-    private static @Nullable GroupAggregator newTotals(ParsedQuery query) {
+    private static @Nullable GroupAggregator newAggregator(ParsedQuery query) {
         return query.outputs().isGrouped()
                 ? new GroupAggregator(query.outputs(), query.limit(), query.afterGroup())
                 : null;
@@ -195,10 +209,11 @@ public final class QueryMatcher {
     }
 
     /**
-     * The place of a value in the order: bytes that are greater the later it comes, and that are not the beginning of
-     * another place. Null if the value does not fulfil the conditions, or lacks a field of the order.
+     * Evaluates the query on a value, and returns its sort key, which is prefix-free and compares as unsigned bytes.
+     * The key is empty if the query has no order. Returns null if the value fails the conditions, or lacks a sort
+     * field.
      *
-     * @param json null if the value was erased
+     * @param json the value, or null if it was erased
      */
     public byte @Nullable [] place(byte @Nullable [] json) {
         begin();
@@ -213,51 +228,53 @@ public final class QueryMatcher {
                 return null;
             }
         }
-        if (rest.getAsInt() != TRUE) {
+        if (residualCondition.getAsInt() != TRUE) {
             return null;
         }
-        ByteWriter place = new ByteWriter(places.isEmpty() ? 1 : 32);
-        for (FieldUsage usage : places) {
+        ByteWriter sortKey = new ByteWriter(sortUsages.isEmpty() ? 1 : 32);
+        for (FieldUsage usage : sortUsages) {
             if (usage.first != null) {
-                place.bytes(usage.first);
+                sortKey.bytes(usage.first);
             }
         }
-        return place.toBytes();
+        return sortKey.toBytes();
     }
 
     /**
-     * Counts what the value of the last {@link #place} lacks. Called once for each entry that is read.
+     * Counts the missing and unusable fields of the value that was last passed to {@link #place}. Call it once for each
+     * entry that is read.
      *
-     * @param found whether it has a place
+     * @param found whether the value matched the query
      */
     public void recordGaps(byte[] key, byte @Nullable [] json, boolean found) {
-        // An erased value is missing from a sum too, unless a condition has counted it.
+        // An erased value is also missing from the aggregates. Count that only if no condition or sort field has
+        // already done so.
         boolean summed = aggregator != null && (found || (json == null && uses.isEmpty()));
         gapCollector.count(key, json, summed ? fields.size() : uses.size());
     }
 
     /**
-     * Keeps or forgets the gaps that were recorded since the last call. Returns of how many values they are kept in
-     * all.
+     * Commits or, if {@code keep} is false, rolls back what {@link #recordGaps} has counted since the last call.
+     * Returns the total number of values that remain counted.
      */
     public long settleGaps(boolean keep) {
         return gapCollector.settle(keep);
     }
 
-    /** Adds the value of the last {@link #place} to its group, if the query has groups. */
+    /** Adds the value that was last passed to {@link #place} to its group, if the query has aggregates. */
     public void total() {
         if (aggregator != null) {
             aggregator.add();
         }
     }
 
-    /** Forgets what was counted and added, because the search begins again. */
+    /** Discards all gap counts and aggregates, because the query restarts. */
     public void reset() {
         gapCollector = new FieldGapCollector(fields);
-        aggregator = newTotals(query);
+        aggregator = newAggregator(query);
     }
 
-    /** The answer of a search with its gaps and groups. */
+    /** Returns a query's result, completed with this matcher's groups and its reports of missing fields. */
     public Hits completed(Hits found) {
         return new Hits(
                 found.hits(),

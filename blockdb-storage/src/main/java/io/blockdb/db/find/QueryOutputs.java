@@ -8,18 +8,19 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a search tells about the entries that it finds: some of their fields, or groups with sums and extremes.
+ * The output columns of a query, like the SELECT list in SQL: either selected fields of each match, or groups with
+ * sums, minimums and maximums.
  *
- * @param columns in the order of their roles
+ * @param columns the columns, sorted by {@link Role}
  */
 public record QueryOutputs(List<Column> columns) {
-    /** The entries themselves. */
+    /** No output columns: the query returns the matching entries themselves. */
     public static final QueryOutputs NONE = new QueryOutputs(List.of());
 
-    /** The most columns of one role. */
+    /** The maximum number of columns with the same role. */
     private static final int COLUMNS_MAX = 64;
 
-    /** What is done with a field. */
+    /** How a query uses an output column: it shows the field, groups by it, or aggregates it. */
     public enum Role {
         SHOW,
         GROUP,
@@ -28,13 +29,13 @@ public record QueryOutputs(List<Column> columns) {
         MAX
     }
 
-    /** The part of a time that makes a group. */
+    /** The calendar unit to which a time field is truncated for grouping. */
     enum Period {
         DAY(10),
         MONTH(7),
         YEAR(4);
 
-        /** Of 2026-03-31, so many characters name the period. */
+        /** The number of leading characters of an ISO date, such as 2026-03-31, that identify the period. */
         final int length;
 
         Period(int length) {
@@ -53,7 +54,7 @@ public record QueryOutputs(List<Column> columns) {
                     : new Field(field.path(), Field.Conversion.VALUE) + period.suffix();
         }
 
-        /** Such as {@code date:month} or {@code sum(total)}. */
+        /** Returns the column's name in results, such as {@code date:month} or {@code sum(total)}. */
         String name() {
             return role == Role.SHOW || role == Role.GROUP
                     ? written()
@@ -62,10 +63,11 @@ public record QueryOutputs(List<Column> columns) {
     }
 
     /**
-     * The same outputs with other fields in one role.
+     * Returns a copy in which the columns of one role are replaced.
      *
-     * @param fields separated by commas; empty for none
-     * @throws IllegalArgumentException if they cannot be read
+     * @param fields the new fields, separated by commas; empty for none
+     * @throws IllegalArgumentException if the fields cannot be parsed, or shown fields would be mixed with groups or
+     *     aggregates
      */
     public QueryOutputs with(Role role, String fields) {
         List<Column> all = new ArrayList<>();
@@ -106,7 +108,7 @@ public record QueryOutputs(List<Column> columns) {
         return new Column(role, field, null);
     }
 
-    /** The fields of a role, as {@link #with} reads them. */
+    /** Returns the fields of a role, in the syntax that {@link #with} parses. */
     public String text(Role role) {
         return columns.stream()
                 .filter(column -> column.role == role)
@@ -119,7 +121,7 @@ public record QueryOutputs(List<Column> columns) {
         return columns.stream().map(Column::name).toList();
     }
 
-    /** Whether the answer has groups in place of entries. */
+    /** Returns whether the result consists of groups instead of entries. */
     public boolean isGrouped() {
         return !columns.isEmpty() && columns.get(0).role != Role.SHOW;
     }

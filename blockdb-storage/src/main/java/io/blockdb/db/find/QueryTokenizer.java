@@ -4,14 +4,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads the text of a condition or of a list of fields from left to right.
+ * The tokeniser for query conditions and field lists. It consumes a string from left to right.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class QueryTokenizer {
     private static final int FOUND_SHOWN = 20;
 
-    /** The most names in a text. Bounds the memory of a search; the declaration of an index is too short for more. */
+    /**
+     * The maximum number of field names and list values in one string, which bounds a query's memory. An index
+     * definition is too short to reach it.
+     */
     private static final int NAMES_MAX = 2048;
 
     private final String text;
@@ -27,7 +30,7 @@ final class QueryTokenizer {
         return at == text.length();
     }
 
-    /** How many characters were read. */
+    /** Returns the number of characters consumed so far. */
     int position() {
         return at;
     }
@@ -38,30 +41,30 @@ final class QueryTokenizer {
         }
     }
 
-    /** Passes a sign or a word, if it is next. Upper and lower case are alike. */
+    /** Consumes the given operator or keyword if it comes next, ignoring case. Returns whether it did. */
     boolean take(String word) {
         int end = at + word.length();
-        boolean there = text.regionMatches(true, at, word, 0, word.length());
-        if (there
+        boolean matches = text.regionMatches(true, at, word, 0, word.length());
+        if (matches
                 && Character.isLetter(word.charAt(0))
                 && end < text.length()
                 && Field.isPlain(text.codePointAt(end))) {
             return false;
         }
-        if (there) {
+        if (matches) {
             at = end;
             skipSpace();
         }
-        return there;
+        return matches;
     }
 
-    void expect(String sign, String what) {
-        if (!take(sign)) {
+    void expect(String symbol, String what) {
+        if (!take(symbol)) {
             throw expected(what);
         }
     }
 
-    /** As {@link #take}, unless what follows shows that the word is the name of a field. */
+    /** Consumes a keyword like {@link #take}, unless the following operator shows that the word is a field name. */
     boolean takeUnlessField(String word) {
         int begin = at;
         if (take(word) && (atEnd() || "=<>!.:".indexOf(text.charAt(at)) < 0) && !take("starts with")) {
@@ -92,13 +95,13 @@ final class QueryTokenizer {
         return new Field(path, as);
     }
 
-    private boolean next(char sign) {
-        boolean there = at < text.length() && text.charAt(at) == sign;
-        at += there ? 1 : 0;
-        return there;
+    private boolean next(char symbol) {
+        boolean matches = at < text.length() && text.charAt(at) == symbol;
+        at += matches ? 1 : 0;
+        return matches;
     }
 
-    /** Counts a name, or a value of a list. */
+    /** Counts one field name or list value against {@link #NAMES_MAX}, and throws if that is exceeded. */
     void countName() {
         if (++names > NAMES_MAX) {
             throw new IllegalArgumentException("expected at most " + NAMES_MAX
@@ -121,12 +124,15 @@ final class QueryTokenizer {
         return text.substring(begin, at);
     }
 
-    /** Whether a text in single or double quotes is next. */
+    /** Returns whether a string in single or double quotes comes next. */
     boolean isQuoted() {
         return at < text.length() && (text.charAt(at) == '\'' || text.charAt(at) == '"');
     }
 
-    /** The text in quotes that is next. A doubled quote stands for one. */
+    /**
+     * Consumes the quoted string that comes next, and returns its content. A doubled quote character stands for a
+     * single one.
+     */
     String quoted() {
         char quote = text.charAt(at);
         StringBuilder content = new StringBuilder();
@@ -146,7 +152,7 @@ final class QueryTokenizer {
         }
     }
 
-    /** The characters up to the next space, comma or closing parenthesis. */
+    /** Consumes and returns the characters up to the next white space, comma or closing parenthesis. */
     String word() {
         int begin = at;
         while (at < text.length() && !Character.isWhitespace(text.charAt(at)) && ",)".indexOf(text.charAt(at)) < 0) {
@@ -155,7 +161,7 @@ final class QueryTokenizer {
         return text.substring(begin, at);
     }
 
-    /** Goes back by the length of a word that was just read. */
+    /** Pushes back the word that was just consumed, so that an error message points at it. */
     void back(String word) {
         at -= word.length();
     }

@@ -5,13 +5,13 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a search can continue. The first byte says in which order it was going:
- *
+ * Encodes the position at which the next page of a query continues (keyset pagination). The first byte identifies the
+ * order of the results:
  * <pre>
- *   0 | key                                           that of the keys
- *   1 | sequence of its declaration, 8 bytes | key    that of an index, with a key of the index
- *   2 | place | key                                   the order that the query asks for
- *   3 | values of a group                             that of groups
+ *   0 | record key                              key order
+ *   1 | index sequence, 8 bytes | index key     the order of the secondary index created at that sequence
+ *   2 | sort key | record key                   the query's own sort order
+ *   3 | values of a group                       the order of groups
  * </pre>
  */
 public final class SearchPosition {
@@ -35,8 +35,8 @@ public final class SearchPosition {
                 .array();
     }
 
-    public static byte[] ofOrder(byte[] placeAndKey) {
-        return joined(new byte[] {OF_ORDER}, placeAndKey);
+    public static byte[] ofOrder(byte[] sortKeyAndKey) {
+        return joined(new byte[] {OF_ORDER}, sortKeyAndKey);
     }
 
     public static byte[] joined(byte[] a, byte[] b) {
@@ -46,9 +46,10 @@ public final class SearchPosition {
     }
 
     /**
-     * Checks that a position belongs to a search with, or without, an order of its own.
+     * Checks that a position is null, or is valid for a query that lists entries. {@code ordered} says whether the
+     * query has a sort order.
      *
-     * @throws IllegalArgumentException if it does not
+     * @throws IllegalArgumentException if the position belongs to another kind of query
      */
     public static void check(byte @Nullable [] position, boolean ordered) {
         if (position != null
@@ -62,9 +63,9 @@ public final class SearchPosition {
     }
 
     /**
-     * Checks that a position is that of a group.
+     * Checks that a position is null, or that of a group.
      *
-     * @throws IllegalArgumentException if it is not
+     * @throws IllegalArgumentException if it belongs to another kind of query
      */
     public static void checkGroup(byte @Nullable [] position) {
         if (position != null && (position.length < 2 || position[0] != OF_GROUPS)) {
@@ -76,19 +77,22 @@ public final class SearchPosition {
         return new IllegalArgumentException("the search cannot continue there: the position belongs to another search");
     }
 
-    /** The declaration of the index whose order the search follows, or -1. */
+    /**
+     * Returns the sequence that identifies the secondary index whose order a position follows, or -1 if it follows
+     * none.
+     */
     public static long index(byte @Nullable [] position) {
         return position != null && position[0] == OF_INDEX
                 ? ByteBuffer.wrap(position).getLong(1)
                 : -1;
     }
 
-    /** Whether the search follows the keys of the table. */
+    /** Returns whether a position follows the key order of the table. */
     public static boolean isOfKeys(byte @Nullable [] position) {
         return position != null && position[0] == OF_KEYS;
     }
 
-    /** The position without what it begins with; null stays null. */
+    /** Returns a position without its type byte and index sequence, or null if the position is null. */
     public static byte @Nullable [] keyOf(byte @Nullable [] position) {
         return position == null
                 ? null

@@ -6,15 +6,15 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A field by which entries are sorted, such as {@code date:desc}.
+ * A field of a sort order or a secondary index, with its direction, such as {@code date:desc}.
  *
  * @param descending whether the greatest value comes first
  */
 public record SortField(Field field, boolean descending) {
     /**
-     * Reads fields that are separated by commas.
+     * Parses a comma-separated list of fields, each with an optional {@code :asc} or {@code :desc}.
      *
-     * @throws IllegalArgumentException if a field cannot be read
+     * @throws IllegalArgumentException if the list cannot be parsed
      */
     public static List<SortField> parse(String text) {
         List<SortField> fields = new ArrayList<>();
@@ -31,18 +31,18 @@ public record SortField(Field field, boolean descending) {
         return List.copyOf(fields);
     }
 
-    /** An order without the fields that it has already named, which cannot change it. */
+    /** Returns a sort order without repeated fields, which could not affect it. */
     public static List<SortField> distinct(List<SortField> order) {
         Set<Field> named = new HashSet<>();
         return order.stream().filter(each -> named.add(each.field)).toList();
     }
 
-    /** The encoding of a value whose order is the wanted one. */
+    /** Adapts an encoded value to this field's direction, so that ascending byte order is the requested order. */
     public byte[] directed(byte[] encoded) {
         return descending ? OrderedEncoding.inverted(encoded) : encoded;
     }
 
-    /** The field as it is written. */
+    /** Returns the field and its direction in query syntax. */
     @Override
     public String toString() {
         return field + (descending ? ":desc" : "");

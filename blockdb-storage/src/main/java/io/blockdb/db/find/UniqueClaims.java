@@ -9,31 +9,35 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a value claims in a unique index: each combination of the values of all its fields. No other key may have one of
- * them. The index has each claim as a key, behind those of {@link IndexKeys}, with the key of the entry as its value.
- *
+ * Derives the <i>claims</i> of a value in a unique index: every combination of the values of the indexed fields. No two
+ * records may have the same claim. The index stores each claim as a key, which sorts after the regular keys of
+ * {@link IndexKeys}, with the record key as its value.
  * <pre>
- *   02 ff | fields, each as {@link OrderedEncoding} encodes it, or as 00 and the leaf hash of that if it is longer than 64 bytes
+ *   02 ff | fields    each encoded by {@link OrderedEncoding}, or as 00 and the leaf hash of that encoding if it is
+ *                     longer than 64 bytes
  * </pre>
  *
- * <p>History: version 1, BlockDB 0.1. Which values are equal is a rule of the ledger, and must never change. So a time
- * claims something only if it has a zone.
+ * <p>This is version 1 of the format, as in BlockDB 0.1. Which values are equal is part of the ledger's validation
+ * rules, and must never change. A time therefore makes a claim only if it has a zone.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class UniqueClaims {
-    /** The most claims of one value. */
+    /** The maximum number of keys (claims) that one value may have in a unique index. */
     public static final int COUNT_MAX = 1000;
 
-    /** The most claims of a batch, and of the batches that are decided together. Bounds the memory of the decision. */
+    /**
+     * The maximum number of unique index keys (claims) in one batch, and in all batches that are validated together. It
+     * bounds the memory for validation.
+     */
     public static final int BATCH_MAX = 100_000;
 
-    private static final byte[] BEGINNING = {2, (byte) 0xff};
+    private static final byte[] PREFIX = {2, (byte) 0xff};
     private static final int PLAIN_LENGTH_MAX = 64;
 
     private final FieldReader reader;
 
-    /** For each field, its different values. */
+    /** For each indexed field, the distinct encoded values in the current record. */
     private final List<Set<byte[]>> values = new ArrayList<>();
 
     public UniqueClaims(List<SortField> fields) {
@@ -51,7 +55,10 @@ public final class UniqueClaims {
         return OrderedEncoding.joined(new byte[1], MerkleTree.leafHash(value).toBytes());
     }
 
-    /** The claims of a value, or null if it has more than {@link #COUNT_MAX}. It has none if a field is missing. */
+    /**
+     * Returns a value's keys (claims) in the unique index, or null if it has more than {@link #COUNT_MAX}. The list is
+     * empty if a field is missing.
+     */
     public @Nullable List<byte[]> of(byte[] json) {
         values.forEach(Set::clear);
         long count = reader.read(json) ? 1 : 0;
@@ -61,7 +68,7 @@ public final class UniqueClaims {
         if (count == 0 || count > COUNT_MAX) {
             return count == 0 ? List.of() : null;
         }
-        List<byte[]> claims = List.of(BEGINNING);
+        List<byte[]> claims = List.of(PREFIX);
         for (Set<byte[]> ofField : values) {
             List<byte[]> longer = new ArrayList<>(claims.size() * ofField.size());
             for (byte[] before : claims) {
@@ -72,8 +79,8 @@ public final class UniqueClaims {
         return claims;
     }
 
-    /** The key of an index at which its claims begin. */
+    /** Returns the prefix of all claims, which is the index key at which they begin. */
     public static byte[] first() {
-        return BEGINNING.clone();
+        return PREFIX.clone();
     }
 }

@@ -9,30 +9,34 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a table requires of its values: conditions as in a search, read more strictly. A comparison is true only if it
- * holds wherever its field is or should be: in each element of an array, and for each occurrence of a repeated name. It
- * is false only if it fails everywhere, and otherwise unknown. A value passes if the whole is true.
+ * A table's constraint on its values. It has the syntax of query conditions, but stricter semantics. A comparison is
+ * true only if it holds wherever its field is or should be: in every element of an array, and for every occurrence of a
+ * repeated name. It is false only if it fails everywhere, and is otherwise unknown. A value passes only if the whole
+ * constraint is true.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class ValueRule {
-    // With this order, "and" is the minimum and "or" the maximum.
+    // Three-valued logic. With this numbering, "and" is the minimum and "or" the maximum.
     private static final int FALSE = 0;
     private static final int UNKNOWN = 1;
     private static final int TRUE = 2;
 
-    private final String noJson;
+    private final String notJsonMessage;
     private final List<Part> parts = new ArrayList<>();
     private final List<Comparison> comparisons = new ArrayList<>();
     private final FieldReader reader;
 
     private record Part(String violation, IntSupplier state) {}
 
-    /** A comparison, and what it has found in one value. */
+    /**
+     * One comparison of the constraint, with the lowest and highest truth value that it has had in the current JSON
+     * value.
+     */
     private static final class Comparison {
         final Field field;
 
-        /** One test, or those of a list of values. */
+        /** The comparison's single test, or one test for each value of an {@code in} list. */
         final List<Expression> tests;
 
         int lowest;
@@ -55,10 +59,14 @@ public final class ValueRule {
         }
     }
 
-    /** @throws IllegalArgumentException if the condition cannot be read */
+    /**
+     * Parses a table's constraint.
+     *
+     * @throws IllegalArgumentException if the condition cannot be parsed, or uses the wildcard {@code *}
+     */
     public ValueRule(TableName table, String condition) {
         String requires = "table '" + table + "' requires ";
-        this.noJson = requires + "a JSON object, and the value is none";
+        this.notJsonMessage = requires + "a JSON object, and the value is none";
         for (WhereClause.Part part : WhereClause.parts(condition)) {
             parts.add(new Part(requires + part.text() + ", which is not true of the value", compiled(part.test())));
         }
@@ -123,14 +131,17 @@ public final class ValueRule {
         }
     }
 
-    /** Names the first part of the rule that a value fails, and nothing of the value. Null if it passes. */
+    /**
+     * Checks a value against the constraint. Returns null if it passes, and otherwise a message that names the first
+     * failing condition but reveals nothing of the value.
+     */
     public @Nullable String violation(byte[] value) {
         for (Comparison comparison : comparisons) {
             comparison.lowest = TRUE;
             comparison.highest = FALSE;
         }
         if (!reader.read(value)) {
-            return noJson;
+            return notJsonMessage;
         }
         for (Part part : parts) {
             if (part.state.getAsInt() != TRUE) {

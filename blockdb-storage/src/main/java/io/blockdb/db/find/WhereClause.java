@@ -6,29 +6,31 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The conditions of a search. An entry is found if it fulfils all ranges and all of the rest.
+ * The parsed conditions of a query. A record matches if it satisfies all of {@code ranges} and all of {@code rest}.
  *
- * @param text as they were written
- * @param ranges at most one for each field. An index can serve them
- * @param rest what only a value can tell
+ * @param text the conditions as they were written
+ * @param ranges the conditions that a secondary index can serve, at most one for each field
+ * @param rest the residual conditions, which must be evaluated on the value itself
  */
 public record WhereClause(String text, List<FieldRange> ranges, List<Expression> rest) {
-    /** No conditions. */
+    /** The empty clause, which has no conditions. */
     public static final WhereClause NONE = new WhereClause("", List.of(), List.of());
 
     private static final int DEPTH_MAX = 50;
 
-    /** A condition. As in SQL, it is true, false or unknown. */
+    /** A node of a condition's syntax tree. As in SQL, it evaluates to true, false or unknown. */
     sealed interface Expression permits FieldRange, Contains, Not, Junction {}
 
-    /** A text of a field has this part. */
+    /** The condition that a string in {@code field} contains the substring {@code part}. */
     record Contains(Field field, String part) implements Expression {}
 
     record Not(Expression test) implements Expression {}
 
     /**
-     * @param all whether the tests are joined by {@code and}, or else by {@code or}
-     * @param listed whether they are the values of one {@code in}
+     * A conjunction or disjunction of conditions.
+     *
+     * @param all true for {@code and}, false for {@code or}
+     * @param listed whether the conditions are the values of one {@code in} list
      */
     record Junction(boolean all, List<Expression> tests, boolean listed) implements Expression {
         Junction(boolean all, List<Expression> tests) {
@@ -36,20 +38,20 @@ public record WhereClause(String text, List<FieldRange> ranges, List<Expression>
         }
     }
 
-    /** A condition, and how it was written. */
+    /** One top-level conjunct of a condition, with its source text. */
     record Part(String text, Expression test) {}
 
     /**
-     * Reads conditions such as {@code customer.id = 17 and (total >= 1000 or not paid = true)}.
+     * Parses conditions such as {@code customer.id = 17 and (total >= 1000 or not paid = true)}.
      *
-     * @throws IllegalArgumentException if the text cannot be read
+     * @throws IllegalArgumentException if the string cannot be parsed
      */
     public static WhereClause parse(String text) {
         if (text.isBlank()) {
             return NONE;
         }
         QueryTokenizer in = new QueryTokenizer(text);
-        Expression whole = any(in, 0);
+        Expression whole = disjunction(in, 0);
         in.expectEnd("'and', 'or' or the end");
         Map<Field, FieldRange> ranges = new LinkedHashMap<>();
         List<Expression> rest = new ArrayList<>();
@@ -61,7 +63,8 @@ public record WhereClause(String text, List<FieldRange> ranges, List<Expression>
             }
         }
         for (Expression test : rest) {
-            // A choice of values lies between the first and the last of them, so an index of the field helps.
+            // Alternatives for one field, as in an "in" list, lie between their smallest and largest value. Add that
+            // range, so that an index on the field can be used.
             if (test instanceof Junction choice
                     && choice.tests.get(0) instanceof FieldRange first
                     && first.field().isIndexable()
@@ -75,21 +78,22 @@ public record WhereClause(String text, List<FieldRange> ranges, List<Expression>
     }
 
     /**
-     * Reads conditions as the parts that {@code and} joins. With an {@code or} outside of parentheses, there is one.
+     * Parses a condition into its top-level conjuncts. If it has an {@code or} outside parentheses, the whole condition
+     * is the only one.
      */
     static List<Part> parts(String text) {
         QueryTokenizer in = new QueryTokenizer(text);
         List<Part> parts = new ArrayList<>();
         do {
             int begin = in.position();
-            Expression test = single(in, 0);
+            Expression test = primary(in, 0);
             parts.add(new Part(text.substring(begin, in.position()).strip(), test));
         } while (in.take("and"));
         if (in.atEnd()) {
             return parts;
         }
         in = new QueryTokenizer(text);
-        Expression whole = any(in, 0);
+        Expression whole = disjunction(in, 0);
         in.expectEnd("'and', 'or' or the end");
         return List.of(new Part(text.strip(), whole));
     }
@@ -102,20 +106,23 @@ public record WhereClause(String text, List<FieldRange> ranges, List<Expression>
         return tests.size() == 1 ? tests.get(0) : new Junction(all, tests);
     }
 
-    private static Expression any(QueryTokenizer in, int depth) {
+    private static Expression disjunction(QueryTokenizer in, int depth) {
         List<Expression> tests = new ArrayList<>();
         do {
-            tests.add(all(in, depth));
+            tests.add(conjunction(in, depth));
         } while (in.take("or"));
         return joined(false, tests);
     }
 
-    /** The ranges of one field become one range, so that one element of an array must fulfil all of them. */
-    private static Expression all(QueryTokenizer in, int depth) {
+    /**
+     * Parses conditions that are joined by {@code and}. The ranges of each field are intersected, so one element of an
+     * array must satisfy all of them.
+     */
+    private static Expression conjunction(QueryTokenizer in, int depth) {
         Map<Field, FieldRange> ranges = new LinkedHashMap<>();
         List<Expression> tests = new ArrayList<>();
         do {
-            for (Expression test : conjuncts(single(in, depth))) {
+            for (Expression test : conjuncts(primary(in, depth))) {
                 if (test instanceof FieldRange range) {
                     ranges.merge(range.field(), range, FieldRange::and);
                 } else {
@@ -127,17 +134,17 @@ public record WhereClause(String text, List<FieldRange> ranges, List<Expression>
         return joined(true, tests);
     }
 
-    private static Expression single(QueryTokenizer in, int depth) {
+    private static Expression primary(QueryTokenizer in, int depth) {
         if (depth > DEPTH_MAX) {
             throw in.expected("at most " + DEPTH_MAX + " levels of parentheses and 'not'");
         }
         if (in.take("(")) {
-            Expression inside = any(in, depth + 1);
+            Expression inside = disjunction(in, depth + 1);
             in.expect(")", "'and', 'or' or )");
             return inside;
         }
         if (in.takeUnlessField("not")) {
-            return new Not(single(in, depth + 1));
+            return new Not(primary(in, depth + 1));
         }
         if (in.take("*")) {
             in.countName();

@@ -45,7 +45,7 @@ public final class SystemTables {
 
     /**
      * The system tables whose entries can affect the validation of later entries, and which {@code verify} therefore
-     * interprets.
+     * interprets. It handles {@code _requests} and {@code _parts} separately.
      */
     public static final Set<TableName> KNOWN = Set.of(
             FORMAT,

@@ -45,13 +45,13 @@ public final class DecisionView {
     private final LsmIndex index;
     private final @Nullable Ledger ledger;
     private final LastBlockCache lastBlock;
-    /** Sequence of the first entry of the new block. */
+    /** The sequence of the new block's first entry. */
     private final long firstSequence;
 
     private final List<Planned> planned = new ArrayList<>(INITIAL_CAPACITY);
-    /** For each planned entry, the author of its batch. */
+    /** For each entry of the new block, the author of its batch in UTF-8. */
     private byte[][] authors = new byte[INITIAL_CAPACITY][];
-    /** For each planned entry, the index of the first entry of its batch. */
+    /** For each entry of the new block, the index at which its batch begins. */
     private int[] batchStarts = new int[INITIAL_CAPACITY];
 
     /**
@@ -154,12 +154,12 @@ public final class DecisionView {
         }
     }
 
-    /** Returns the author, in UTF-8, of the planned entry with the given index. */
+    /** Returns the author, in UTF-8, of the new block's entry with the given index. */
     public byte[] author(int number) {
         return authors[number];
     }
 
-    /** Returns whether the planned entry with the given index is followed by another entry of the same batch. */
+    /** Returns whether the new block's entry with the given index is followed by another entry of the same batch. */
     public boolean isJoined(int number) {
         return number + 1 < planned.size() && batchStarts[number + 1] == batchStarts[number];
     }
@@ -274,7 +274,7 @@ public final class DecisionView {
         }
     }
 
-    /** Returns whether a table has any stored or planned entry. */
+    /** Returns whether a table has any entry, in an existing block or in the new one. */
     boolean hasEntries(TableName table) throws IOException {
         for (Planned entry : planned) {
             if (entry.table().equals(table)) {

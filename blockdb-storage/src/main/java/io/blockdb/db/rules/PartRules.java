@@ -34,14 +34,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class PartRules {
     /**
-     * The maximum number of prepared, unresolved parts. It is limited because each batch is checked against all of
-     * them.
+     * The maximum number of cross-shard transactions that are prepared but unresolved in one ledger. It is limited
+     * because each batch is checked against all of them.
      */
     private static final int OPEN_MAX = 1024;
 
     /**
-     * The number of bytes that resolved parts may add to one block. Once it is reached, further parts must be resolved
-     * in a later block.
+     * The number of bytes that committing or aborting prepared transactions may add to one block. Once it is reached,
+     * further ones must wait for a later block.
      */
     private static final long ENDED_BYTES_MAX = 1 << 20;
 
@@ -133,9 +133,9 @@ final class PartRules {
     }
 
     /**
-     * Checks a batch against the locks of all prepared, unresolved parts.
+     * Checks a batch against the locks of all cross-shard transactions that are prepared but unresolved in this ledger.
      *
-     * @throws LockedException if the batch conflicts with a part; it names the oldest such part
+     * @throws LockedException if the batch conflicts with any of them; it names the oldest
      */
     void checkUnlocked(Batch batch) throws IOException {
         if (open.isEmpty()) {
@@ -277,8 +277,9 @@ final class PartRules {
     }
 
     /**
-     * Resolves a part: applies its prepared writes, or aborts it, and records the outcome in {@code _tx}. A part that
-     * was never prepared can be aborted too, so that a delayed prepare is rejected.
+     * Resolves this ledger's part of a cross-shard transaction: applies its prepared writes, or aborts it, and records
+     * the outcome in {@code _tx}. A part that was never prepared can be aborted too, so that a delayed prepare is
+     * rejected.
      */
     private Decision resolve(Operation.EndPart end) throws IOException {
         if (endedBytes >= ENDED_BYTES_MAX) {
@@ -326,8 +327,8 @@ final class PartRules {
     }
 
     /**
-     * Returns the entries that erase the salted values of an aborted part. No user could request that later, because
-     * the values never appear under their keys.
+     * Returns the entries that erase the salted values which an aborted transaction had prepared. No user could request
+     * that later, because the values never appear under their keys.
      */
     private List<Planned> erasures(OpenPart part) throws IOException {
         List<Planned> entries = new ArrayList<>();

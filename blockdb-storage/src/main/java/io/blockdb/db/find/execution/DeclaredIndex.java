@@ -17,28 +17,30 @@ import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An index with its declaration.
+ * An open secondary index: its storage ({@link FieldIndex}) together with its definition from {@code _indexes}.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class DeclaredIndex {
     private final IndexesTable.Entry entry;
     private final long sequence;
     private final FieldIndex index;
     private final List<SortField> fields;
-    private final Lock adding;
+    private final Lock updateLock;
     private volatile boolean complete;
     private volatile boolean closed;
 
-    /** Whether the index may have something to flush or compact. */
+    /** Whether the index may need a flush or a compaction. */
     private final AtomicBoolean changed = new AtomicBoolean(true);
 
     /**
-     * @param sequence of the entry that declares it
-     * @param adding see {@link #adding()}
+     * Combines an index's definition with its storage.
+     *
+     * @param sequence the sequence of the entry that created the index, which identifies it
+     * @param updateLock the lock that is held while entries are added to the index
      */
-    DeclaredIndex(IndexesTable.Entry entry, long sequence, FieldIndex index, Lock adding) {
-        this.adding = adding;
+    DeclaredIndex(IndexesTable.Entry entry, long sequence, FieldIndex index, Lock updateLock) {
+        this.updateLock = updateLock;
         this.entry = entry;
         this.sequence = sequence;
         this.index = index;
@@ -61,16 +63,17 @@ final class DeclaredIndex {
         return entry.unique();
     }
 
-    /** Makes the keys of this index, for one thread. */
+    /** Returns a new generator of this index's keys, for use by one thread. */
     IndexKeys keys() {
         return new IndexKeys(fields, entry.unique(), done -> {});
     }
 
     /**
-     * Held while entries are added. A unique index has its own lock, because writes wait for it. The others share one.
+     * Returns the lock that is held while entries are added to this index. A unique index has its own, because writes
+     * wait for it. All other indexes share one.
      */
     Lock adding() {
-        return adding;
+        return updateLock;
     }
 
     long sequence() {
@@ -81,7 +84,7 @@ final class DeclaredIndex {
         return index;
     }
 
-    /** Whether the index has had all entries at some time since the database was opened. */
+    /** Returns whether the index has caught up with the ledger at least once since it was opened. */
     boolean isComplete() {
         return complete;
     }
@@ -90,21 +93,24 @@ final class DeclaredIndex {
         complete = true;
     }
 
-    /** Records that the index may have something to flush or compact. */
+    /** Records that the index may need a flush or a compaction. */
     void markChanged() {
         changed.set(true);
     }
 
-    /** Whether {@link #markChanged} was called since the last call of this method. */
+    /** Returns and clears the flag that {@link #markChanged} sets. */
     boolean takeChanged() {
         return changed.getAndSet(false);
     }
 
-    /** How many claims some writes have in this index. Stops counting at {@code most}. */
-    int claims(List<Operation> operations, int most) {
+    /**
+     * Returns how many keys (claims) the puts among some operations have in this unique index. Counting stops once
+     * {@code max} is reached.
+     */
+    int claims(List<Operation> operations, int max) {
         UniqueClaims claims = null;
         int count = 0;
-        for (int i = 0; i < operations.size() && count < most; i++) {
+        for (int i = 0; i < operations.size() && count < max; i++) {
             if (operations.get(i) instanceof Operation.Put put && put.table().equals(table())) {
                 claims = claims == null ? new UniqueClaims(fields) : claims;
                 List<byte[]> found = claims.of(put.value());
@@ -114,9 +120,14 @@ final class DeclaredIndex {
         return count;
     }
 
-    /** As {@link UniqueIndexes#newest}. Throws if the index is closed. */
+    /**
+     * Returns the newest put with a sequence below {@code before} that has the given key (claim) in this unique index,
+     * or null if there is none.
+     *
+     * @throws IOException if the index is closed or cannot be read
+     */
     UniqueIndexes.@Nullable Claimant claimant(byte[] claim, long before) throws IOException {
-        adding.lock();
+        updateLock.lock();
         try {
             if (closed) {
                 throw new IOException("index " + name() + " is closed");
@@ -124,36 +135,36 @@ final class DeclaredIndex {
             IndexHit hit = index.get(claim, before - 1);
             return hit == null ? null : new UniqueIndexes.Claimant(index.value(claim, hit), hit.sequence());
         } finally {
-            adding.unlock();
+            updateLock.unlock();
         }
     }
 
-    /** Writes what is in memory to files. */
+    /** Flushes the index's memtables to SSTables, unless it is closed. */
     void flush() throws IOException {
-        adding.lock();
+        updateLock.lock();
         try {
             if (!closed) {
                 index.flushAll();
                 markChanged();
             }
         } finally {
-            adding.unlock();
+            updateLock.unlock();
         }
     }
 
-    /** Whether the index was deleted or replaced, or the database closed. */
+    /** Returns whether this index is closed, because it was deleted or replaced, or the database was closed. */
     boolean isClosed() {
         return closed;
     }
 
     void close() {
         index.stop();
-        adding.lock();
+        updateLock.lock();
         try {
             closed = true;
             index.close();
         } finally {
-            adding.unlock();
+            updateLock.unlock();
         }
     }
 

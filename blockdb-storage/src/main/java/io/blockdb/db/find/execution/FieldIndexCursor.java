@@ -17,19 +17,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Goes through a part of an index, and stops at each entry that is still the newest of its key in a view. Deletes,
- * overwrites and expiry therefore need no change of the index, and the past is found in the same way as the present.
- * Long runs of outdated entries are remembered, and later walks jump over them ({@link DeadKeySkipper}).
+ * Scans a range of a secondary index, and stops only at index entries whose ledger entry is still the current revision
+ * of its record in a {@link ReadView}. Deletes, overwrites and expiry therefore need no index update, and historical
+ * queries work like current ones. Long runs of outdated entries are cached, so that later scans skip them
+ * ({@link DeadKeySkipper}).
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class FieldIndexCursor implements Closeable {
-    /** After this many revisions with the same fields, the walk seeks instead of stepping. */
+    /** The number of revisions of one index key that are stepped over before the cursor seeks past the rest. */
     private static final int REVISIONS_WALKED_MAX = 8;
 
     private final ReadView view;
     private final TableName table;
-    private final DeadKeySkipper run;
+    private final DeadKeySkipper deadKeys;
     private final EntryCursor entries;
     private final IndexWorkBudget workBudget;
     private byte[] indexKey = {};
@@ -37,29 +38,39 @@ final class FieldIndexCursor implements Closeable {
     private byte[] key = {};
     private @Nullable IndexHit current;
 
-    /** @param workBudget counts the entries that are passed over */
+    /**
+     * Opens a cursor that is not positioned yet.
+     *
+     * @param workBudget charged for each outdated index entry that is skipped
+     */
     FieldIndexCursor(ReadView view, DeclaredIndex index, IndexWorkBudget workBudget) throws IOException {
         this.view = view;
         this.table = index.table();
-        this.run = index.index().deadRun(view.entries(), view.timeMicros());
+        this.deadKeys = index.index().deadRun(view.entries(), view.timeMicros());
         this.entries = index.index().cursor();
         this.workBudget = workBudget;
     }
 
-    /** Moves to the first entry at or behind a key of the index. Returns false if there is none before {@code to}. */
+    /**
+     * Moves to the first current entry whose index key is at least {@code from}. Returns false if there is none below
+     * {@code to}.
+     */
     boolean seek(byte[] from, byte[] to) throws IOException {
         return settle(entries.seek(from, Long.MAX_VALUE), to);
     }
 
-    /** Moves to the next entry. Returns false if there is none before {@code to}. */
+    /** Moves to the next current entry. Returns false if there is none below {@code to}. */
     boolean next(byte[] to) throws IOException {
-        return settle(pass(0), to);
+        return settle(skipRevisions(0), to);
     }
 
-    /** Of several revisions with the same fields, only the newest one that the view sees can be current. */
+    /**
+     * Advances to the first index entry that is current in the view, or returns false at {@code to}. Of several
+     * revisions with the same index key, only the newest visible one can be current.
+     */
     private boolean settle(boolean atEntry, byte[] to) throws IOException {
-        boolean there = atEntry;
-        while (there) {
+        boolean positioned = atEntry;
+        while (positioned) {
             indexKey = Arrays.copyOfRange(
                     entries.keyArray(), entries.keyOffset(), entries.keyOffset() + entries.keyLength());
             if (Arrays.compareUnsigned(indexKey, to) >= 0) {
@@ -67,9 +78,9 @@ final class FieldIndexCursor implements Closeable {
             }
             boolean changedLater = entries.sequence() >= view.entries();
             if (changedLater) {
-                run.end(indexKey);
-                there = pass(view.entries());
-                if (!there || !ReadView.isAt(entries, indexKey)) {
+                deadKeys.end(indexKey);
+                positioned = skipRevisions(view.entries());
+                if (!positioned || !ReadView.isAt(entries, indexKey)) {
                     workBudget.add(1);
                     continue;
                 }
@@ -83,29 +94,32 @@ final class FieldIndexCursor implements Closeable {
             IndexValue value = newest == null ? null : view.decode(table, key, newest);
             byte[] bound = null;
             if (newest == null || value == null) {
-                run.end(indexKey); // Verify reports such an entry.
+                deadKeys.end(indexKey); // The record does not exist. Verify reports such an index entry.
             } else if (newest.sequence() == entries.sequence() && !view.hides(value)) {
-                run.end(indexKey);
+                deadKeys.end(indexKey);
                 current = newest;
                 return true;
             } else if (!changedLater) {
                 boolean expired = newest.sequence() == entries.sequence();
-                bound = run.add(indexKey, newest.sequence(), expired ? value.expiresAt() : 0);
+                bound = deadKeys.add(indexKey, newest.sequence(), expired ? value.expiresAt() : 0);
             }
             workBudget.add(1);
-            there = bound == null ? pass(0) : run.seek(entries, bound);
+            positioned = bound == null ? skipRevisions(0) : deadKeys.seek(entries, bound);
         }
-        run.end(there ? indexKey : null);
+        deadKeys.end(positioned ? indexKey : null);
         return false;
     }
 
-    /** Moves past the revisions of the current key of the index, down to a sequence. */
-    private boolean pass(long lowest) throws IOException {
-        boolean there = entries.next();
-        for (int steps = 1; there && ReadView.isAt(entries, indexKey) && entries.sequence() >= lowest; steps++) {
-            there = steps < REVISIONS_WALKED_MAX ? entries.next() : entries.seek(indexKey, lowest - 1);
+    /**
+     * Skips the revisions of the current index key whose sequence is at least {@code lowest}. Returns whether the
+     * cursor is at an entry afterwards.
+     */
+    private boolean skipRevisions(long lowest) throws IOException {
+        boolean positioned = entries.next();
+        for (int steps = 1; positioned && ReadView.isAt(entries, indexKey) && entries.sequence() >= lowest; steps++) {
+            positioned = steps < REVISIONS_WALKED_MAX ? entries.next() : entries.seek(indexKey, lowest - 1);
         }
-        return there;
+        return positioned;
     }
 
     byte[] indexKey() {
@@ -116,24 +130,27 @@ final class FieldIndexCursor implements Closeable {
         return entries.sequence();
     }
 
-    /** Whether the entry may be met again in another place of the index. */
+    /** Returns whether the current record has further entries in this index, so that the scan may meet it again. */
     boolean isOneOfSeveral() {
         return IndexKeys.isOneOfSeveral(indexKey, indexValue);
     }
 
-    /** Whether the key of the index has all fields of the entry, with their only values. */
+    /**
+     * Returns whether the current index key fully describes the record's indexed fields: none is missing, and each has
+     * a single value.
+     */
     boolean isComplete() {
         return IndexKeys.isComplete(indexKey, indexValue);
     }
 
-    /** Reads the entry of the ledger. It has no value if that was erased. */
+    /** Reads the record revision that the current index entry points to. Its value is null if it was erased. */
     Revision read() throws IOException {
         return view.revision(table, key, sequence(), view.decode(table, key, Objects.requireNonNull(current)));
     }
 
     @Override
     public void close() {
-        run.close();
+        deadKeys.close();
         entries.close();
     }
 }

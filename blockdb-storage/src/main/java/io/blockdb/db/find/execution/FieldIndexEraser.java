@@ -20,11 +20,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes the values of one step of erasures from the declared indexes. It first reads each value, and marks the files
- * that have its keys. Then it rewrites each marked file once. It holds one value at a time, and touches no index of
- * another table.
+ * Removes one round of erased values from the secondary indexes. It first reads each value, and marks the SSTables that
+ * contain its index keys. Then it rewrites each marked file once. It holds only one value in memory at a time, and
+ * leaves the indexes of other tables alone.
  *
- * <p>Threading: the maintenance thread.
+ * <p>Threading: confined to the maintenance thread.
  */
 final class FieldIndexEraser {
     private final Repair repair;
@@ -34,7 +34,7 @@ final class FieldIndexEraser {
     private final Set<DeclaredIndex> affected = new LinkedHashSet<>();
     private final LastBlockCache blocks;
 
-    /** Replaces an index if a failure says that it is damaged. */
+    /** Replaces a secondary index if a failure shows that its files are corrupt. */
     @FunctionalInterface
     interface Repair {
         void run(DeclaredIndex index, Exception failure) throws IOException;
@@ -49,7 +49,12 @@ final class FieldIndexEraser {
         }
     }
 
-    /** As {@code ErasureQueue.DerivedDataEraser}. When this returns, no file of an index has one of the values. */
+    /**
+     * Removes the values with the given sequences from all secondary indexes. When this returns, no index file contains
+     * data from them.
+     *
+     * @param pause called after each value and each rewritten file
+     */
     void erase(long[] sequences, Pause pause) throws IOException {
         if (all.isEmpty()) {
             return;
@@ -79,12 +84,12 @@ final class FieldIndexEraser {
             }
             StoredValue stored = blocks.value(block, number);
             if (stored.isErased()) {
-                return; // A value that is gone had left the indexes before.
+                return; // The value is already overwritten, which happens only after its removal from the indexes.
             }
             value = stored.value();
         } catch (CorruptionException unreadable) {
-            // A crash has left the value half overwritten, or it is damaged.
-            // Its keys are unknown, but its sequence is known.
+            // A crash has left the value half overwritten, or it is corrupt. Its index keys are unknown, so mark by
+            // sequence alone.
         }
         for (DeclaredIndex each : indexes) {
             mark(

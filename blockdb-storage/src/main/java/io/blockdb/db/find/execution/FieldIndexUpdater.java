@@ -20,18 +20,18 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 
 /**
- * Adds the entries of the ledger to the declared indexes, for the background thread, for searches and for the
- * committer.
+ * Catches secondary indexes up with the ledger. The background task, queries and the uniqueness check of writes all use
+ * it.
  *
- * <p>Threading: any thread. It takes {@link DeclaredIndex#adding}.
+ * <p>Threading: thread-safe. It takes each index's {@link DeclaredIndex#adding} lock.
  */
 final class FieldIndexUpdater {
-    /** For those who add entries, however long it takes. */
+    /** The work callback of callers that have no budget, and never abort an update. */
     static final IntConsumer PATIENT = done -> {};
 
     /**
-     * The most entries that a search adds to an index that is being built. With more, the search reads the table
-     * instead.
+     * The maximum number of ledger entries that a query catches up on for an index that is still being built. Beyond
+     * that, the query scans the table instead.
      */
     private static final long ADDED_BY_SEARCH_MAX = 200_000;
 
@@ -43,8 +43,10 @@ final class FieldIndexUpdater {
     private final Runnable wake;
 
     /**
-     * @param closed whether the database is being closed
-     * @param wake is called when an index has a memtable to flush
+     * Creates the updater for all secondary indexes of a database.
+     *
+     * @param closed reports whether the database is being closed
+     * @param wake called when an index has a memtable to flush
      */
     FieldIndexUpdater(LedgerState state, Lag lag, boolean readOnly, BooleanSupplier closed, Runnable wake) {
         this.state = state;
@@ -56,10 +58,10 @@ final class FieldIndexUpdater {
     }
 
     /**
-     * Adds some of what an index lacks of the first entries. Returns false if it lacks nothing, if it is closed, or if
-     * a reader has no more memory.
+     * Advances an index by one bounded step towards covering the first {@code entries} ledger entries. Returns false if
+     * it already covers them, is closed, or is read-only and has used up its memory.
      *
-     * @param work as for a {@link FieldIndexUpdate}
+     * @param work receives the amount of work done, in index entries. It may throw to abort the update
      */
     boolean add(DeclaredIndex behind, long entries, IntConsumer work) throws IOException {
         return behind.index().reached().entries() < entries && add(behind, scanner.pointWith(entries), work);
@@ -78,7 +80,10 @@ final class FieldIndexUpdater {
         }
     }
 
-    /** Adds entries to an index until the step is long or has reached a point. */
+    /**
+     * Runs one {@link FieldIndexUpdate}, which ends at {@code until} or at its size limit. Returns false if the index
+     * accepts no more entries.
+     */
     private boolean step(DeclaredIndex index, LedgerPoint until, IntConsumer work) throws IOException {
         ErasedValues erased = state.erasedValues();
         LedgerPoint reached = index.index().reached();
@@ -108,13 +113,17 @@ final class FieldIndexUpdater {
     }
 
     /**
-     * Adds what an index lacks of the first entries of the ledger. Returns false if that would take too long for a
-     * search.
+     * Catches an index up to the first {@code entries} ledger entries, unless it is too far behind for a query to wait.
+     * Returns whether it covers them now.
      */
     boolean reaches(DeclaredIndex index, long entries, IntConsumer work) throws IOException {
         return isNear(index, entries) && addAll(index, entries, work);
     }
 
+    /**
+     * Returns whether an index is close enough to the first {@code entries} ledger entries for a query to wait while it
+     * catches up.
+     */
     boolean isNear(DeclaredIndex index, long entries) throws IOException {
         return (index.isComplete() && !readOnly)
                 || lacks(index, entries) <= ADDED_BY_SEARCH_MAX
@@ -122,16 +131,17 @@ final class FieldIndexUpdater {
     }
 
     /**
-     * Adds all that an index lacks of the first entries. Returns false if it is closed, or a reader has no more memory.
+     * Catches an index up to the first {@code entries} ledger entries, however long that takes. Returns false if it
+     * falls short because it is closed, or is read-only and has used up its memory.
      */
     boolean addAll(DeclaredIndex index, long entries, IntConsumer work) throws IOException {
         while (add(index, entries, work)) {
-            // Each step adds a part.
+            // Each call indexes one more chunk of the ledger.
         }
         return index.index().reached().entries() >= entries;
     }
 
-    /** As {@link #addAll(DeclaredIndex, long, IntConsumer)} for several indexes, which read the ledger together. */
+    /** Catches several indexes up to the first {@code entries} ledger entries, with one shared scan of the ledger. */
     void addAll(Collection<DeclaredIndex> indexes, long entries, CopyProgress progress) throws IOException {
         SharedScan<DeclaredIndex> scan = new SharedScan<>(scanner);
         Set<DeclaredIndex> growing = new LinkedHashSet<>(indexes);
@@ -139,15 +149,18 @@ final class FieldIndexUpdater {
             more = round(scan, growing, entries).moreOrThrow();
             progress.done(slowest(indexes, entries), entries);
         }
+        // Only entries of other tables remain, so this just advances the watermarks.
         for (DeclaredIndex each : growing) {
-            boolean unused = addAll(each, entries, PATIENT); // It only passes the entries of other tables.
+            boolean unused = addAll(each, entries, PATIENT);
         }
     }
 
     /**
-     * Adds to some indexes a part of what they lack of the first entries.
+     * Runs one round of a shared scan, which advances the indexes by up to one step each towards the first
+     * {@code entries} ledger entries.
      *
-     * @param indexes loses those that are closed, and those for which a reader has no more memory
+     * @param indexes the indexes to advance. Those that are closed, or read-only and out of memory, are removed from
+     *     the set
      */
     SharedScan.Round round(SharedScan<DeclaredIndex> scan, Set<DeclaredIndex> indexes, long entries)
             throws IOException {
@@ -159,7 +172,7 @@ final class FieldIndexUpdater {
             }
         }
         return scan.round(behind, entries, (index, until) -> {
-            // A search may have come first.
+            // A query may already have advanced the index.
             if (add(index, until, PATIENT) || index.index().reached().entries() >= until.entries()) {
                 return next(index) < entries;
             }
@@ -168,24 +181,26 @@ final class FieldIndexUpdater {
         });
     }
 
-    /** The index has all entries of its table before this sequence. */
+    /** Returns the sequence below which an index covers all entries of its table. */
     private long next(DeclaredIndex index) throws IOException {
         return scanner.next(index.table(), index.index().reached().entries());
     }
 
-    /** How many entries of the ledger an index must pass to have the first entries. */
+    /**
+     * Returns the number of ledger entries that an index must still scan to cover the first {@code entries} entries.
+     */
     long lacks(DeclaredIndex index, long entries) throws IOException {
         return scanner.distance(index.table(), index.index().reached().entries(), entries);
     }
 
-    /** How many entries of the ledger an index would pass again after a crash. */
+    /** Returns the number of ledger entries that an index would have to scan again after a crash. */
     long unsaved(DeclaredIndex index) throws IOException {
         long reached = index.index().reached().entries();
         return scanner.distance(
                 index.table(), Math.max(0, reached - index.index().entriesInMemory()), reached);
     }
 
-    /** How many of the first entries all these indexes have. */
+    /** Returns the sequence below which all the given indexes cover their tables, but at most {@code entries}. */
     long slowest(Collection<DeclaredIndex> indexes, long entries) throws IOException {
         long slowest = entries;
         for (DeclaredIndex each : indexes) {

@@ -41,18 +41,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of verify that concerns declared indexes: they match the ledger, and the ledger obeys the unique ones. It
- * also runs the {@link StateAudit} and the {@link TotalsAudit}, which need the same open database.
+ * The phase of {@code verify} that checks that the secondary indexes match the ledger, and that the ledger obeys the
+ * unique ones. It also runs the {@link StateAudit} and the {@link TotalsAudit}, which need the same open database.
  *
- * <p>Threading: one thread, for one run.
+ * <p>Threading: not thread-safe. Each instance serves one verification.
  */
 public final class FieldIndexVerifier {
     private static final Logger LOG = LoggerFactory.getLogger(FieldIndexVerifier.class);
 
-    /** How often an index is compared if it changes meanwhile. */
+    /**
+     * The maximum number of attempts to compare an index with the ledger, if it keeps changing during the comparison.
+     */
     private static final int ATTEMPTS = 10;
 
-    /** How many ranges of sequences all indexes together compare. Each takes 40 bytes. */
+    /**
+     * The total number of sequence ranges, across all indexes, into which the comparison is split. Each takes 40 bytes.
+     */
     private static final int RANGES = 1 << 16;
 
     private static final int RANGES_OF_INDEX_MIN = 16;
@@ -63,11 +67,14 @@ public final class FieldIndexVerifier {
     private final Options options;
     private final Set<String> notes = new LinkedHashSet<>();
 
-    /** What is wrong with each index, by the sequence of its declaration. */
+    /** The failure found in each index, keyed by the sequence of the entry that created the index. */
     private final Map<Long, Failure> found = new TreeMap<>();
 
-    /** For each index that has differed because of erasures, the ranges that must be compared again. */
-    private final Map<Long, List<Span>> unsettled = new HashMap<>();
+    /**
+     * For each index that differed from the ledger because of concurrent erasures, the sequence ranges to compare
+     * again.
+     */
+    private final Map<Long, List<Span>> rangesToRecheck = new HashMap<>();
 
     public FieldIndexVerifier(DataDirectory directory, LedgerState state, FieldIndexes indexes, Options options) {
         this.directory = directory;
@@ -76,13 +83,13 @@ public final class FieldIndexVerifier {
         this.options = options;
     }
 
-    /** Opens a database for reading. The caller closes the index and abandons the ledger. */
+    /** Opens a database for reading. The caller must close the returned state's index, and abandon its ledger. */
     @FunctionalInterface
     public interface StateOpener {
         LedgerState open(DataDirectory directory, Options options) throws IOException;
     }
 
-    /** Verifies a database that is not open in this process, with its declared indexes. */
+    /** Verifies a database that is not open in this process, including its secondary indexes. */
     public static VerifyReport verifyClosed(
             Path directory, Options options, StateOpener reading, VerifyScope scope, VerifyProgress progress)
             throws IOException {
@@ -110,9 +117,11 @@ public final class FieldIndexVerifier {
     }
 
     /**
-     * Adds what is wrong with the indexes to the report on everything else, unless that has found damage.
+     * Checks the secondary indexes, state proofs and totals, and returns the report extended by the results. Returns
+     * the report unchanged if it already has failures, covers only part of the ledger, or the database is not fully
+     * readable.
      *
-     * @param provers those of the open database; null if it is not open in this process
+     * @param provers the state provers of the open database; null if it is not open in this process
      */
     public VerifyReport addTo(VerifyReport report, VerifyScope scope, @Nullable TableProvers provers)
             throws IOException {
@@ -123,17 +132,18 @@ public final class FieldIndexVerifier {
             return report;
         }
         long begin = Duty.MACHINE.nanos();
-        // Unsaved runs come first, so that a run which is saved meanwhile is not missed by both checks.
+        // Check the state proofs' unsaved runs first, so that a run which is saved concurrently is not missed by both
+        // checks.
         List<Failure> unsavedRuns = provers == null ? List.of() : provers.verifyUnsavedRuns();
         List<Failure> failures = new ArrayList<>(StateAudit.run(state, directory, options, scope));
         unsavedRuns.stream().filter(failure -> !failures.contains(failure)).forEach(failures::add);
         failures.addAll(TotalsAudit.run(state));
-        Set<Long> left = checkManifests();
-        for (int attempt = 0; attempt < ATTEMPTS && !left.isEmpty(); attempt++) {
-            left = check(left);
+        Set<Long> unchecked = checkManifests();
+        for (int attempt = 0; attempt < ATTEMPTS && !unchecked.isEmpty(); attempt++) {
+            unchecked = check(unchecked);
         }
         failures.addAll(found.values());
-        reportUnchecked(left, failures.isEmpty());
+        reportUnchecked(unchecked, failures.isEmpty());
         return new VerifyReport(
                 report.blocks(),
                 report.entries(),
@@ -150,38 +160,45 @@ public final class FieldIndexVerifier {
      * with the ledger would find nothing. Returns the sequences of the indexes that can be compared.
      */
     private Set<Long> checkManifests() throws IOException {
-        Set<Long> sound = new TreeSet<>();
+        Set<Long> intact = new TreeSet<>();
         for (DeclaredIndex index : indexes.current().values()) {
             try {
                 String unusable = index.index().checkManifest();
                 if (unusable != null) {
-                    notes.add("Index " + named(index) + " is rebuilt by the next open for writing: " + unusable + ".");
+                    notes.add(
+                            "Index " + describe(index) + " is rebuilt by the next open for writing: " + unusable + ".");
                 }
-                sound.add(index.sequence());
+                intact.add(index.sequence());
             } catch (CorruptionException e) {
                 found.put(index.sequence(), FieldIndexAudit.failure(index.index(), e));
             }
         }
-        return sound;
+        return intact;
     }
 
-    /** @param sound whether no damage was found. Then the verification fails, because it must not pass for a success */
-    private void reportUnchecked(Set<Long> sequences, boolean sound) throws IOException {
+    /**
+     * Reports the indexes that could not be checked because they kept changing.
+     *
+     * @param noCorruption whether no corruption was found. If so, an unchecked index causes an exception, so that an
+     *     incomplete verification is not taken for a success
+     */
+    private void reportUnchecked(Set<Long> sequences, boolean noCorruption) throws IOException {
         for (long sequence : sequences) {
             DeclaredIndex index = indexes.current().get(sequence);
             if (index == null) {
-                continue; // It was deleted meanwhile.
+                continue; // The index was deleted concurrently.
             }
-            String problem = "index " + named(index) + " was not checked, because it changed during each of " + ATTEMPTS
-                    + " attempts. Verify again, or let the process that writes verify, as with 'verify --url'";
-            if (sound) {
+            String problem =
+                    "index " + describe(index) + " was not checked, because it changed during each of " + ATTEMPTS
+                            + " attempts. Verify again, or let the process that writes verify, as with 'verify --url'";
+            if (noCorruption) {
                 throw new IOException("no damage was found, but " + problem);
             }
             notes.add("The " + problem + ".");
         }
     }
 
-    /** A step of a check. It returns what is wrong, or null. */
+    /** One check of a secondary index, which returns the failure that it found, or null. */
     @FunctionalInterface
     private interface Step {
         @Nullable
@@ -189,12 +206,12 @@ public final class FieldIndexVerifier {
     }
 
     /**
-     * Compares some indexes with the ledger, which is read once for all of them. A value that is erased between the two
-     * reads makes them differ, and retention erases all the time. So the next attempt compares only the ranges with
-     * such values.
+     * Compares some indexes with the ledger, which is read once for all of them. A value that is erased between reading
+     * an index and reading the ledger makes them differ, and age-based erasure may run continuously. The next attempt
+     * therefore compares only the ranges with such values.
      *
-     * @param sequences of their declarations
-     * @return those that have changed meanwhile, and must be compared again
+     * @param sequences the sequences that identify the indexes
+     * @return the sequences of the indexes that changed concurrently, and must be compared again
      */
     private Set<Long> check(Set<Long> sequences) throws IOException {
         long entries = state.published().entries();
@@ -229,7 +246,9 @@ public final class FieldIndexVerifier {
         return changed;
     }
 
-    /** Lets the unique indexes read what they lack together. Each must have all entries for its check. */
+    /**
+     * Catches the unique indexes up with the ledger in one shared scan, because the uniqueness check needs all entries.
+     */
     private void catchUpUnique(Collection<DeclaredIndex> all, long entries) {
         try {
             indexes.updater()
@@ -240,9 +259,10 @@ public final class FieldIndexVerifier {
     }
 
     /**
-     * Runs a step, and records its failure. Returns false if the failure may come from a change of the index.
+     * Runs a check, and records any failure that it finds. Returns false instead if a concurrent erasure or replacement
+     * of the index may have caused the failure, so that the check must be repeated.
      *
-     * @param erasure the newest erasure when the comparison began
+     * @param erasure the newest erasure at the start of the comparison
      */
     private boolean run(Step step, long sequence, DeclaredIndex index, long erasure) throws IOException {
         try {
@@ -265,7 +285,7 @@ public final class FieldIndexVerifier {
 
     private boolean wasReplaced(DeclaredIndex index) throws IOException {
         if (index.index().isOvertaken()) {
-            state.refresh(); // The writer may have removed values by erasures that this reader has not seen.
+            state.refresh(); // The writing process may have erased values that this reader has not seen as erased yet.
             indexes.replace(index);
         }
         return index.isClosed();
@@ -273,21 +293,22 @@ public final class FieldIndexVerifier {
 
     private FieldIndexAudit begin(DeclaredIndex index, long entries, int ranges) throws IOException {
         if (index.isUnique() && !indexes.updater().addAll(index, entries, FieldIndexUpdater.PATIENT)) {
-            notes.add("Unique index " + named(index)
+            notes.add("Unique index " + describe(index)
                     + " is too far behind the ledger, so not all values were checked; verify again when it is built.");
         }
         List<Span> compared = Span.separate(
-                unsettled.getOrDefault(index.sequence(), List.of(new Span(0, entries))), end(index, entries));
+                rangesToRecheck.getOrDefault(index.sequence(), List.of(new Span(0, entries))), end(index, entries));
         byte[] hashKey = new byte[16];
         options.environment().randomness().fill(hashKey);
-        return new FieldIndexAudit(index.index(), named(index), index.table(), index.keys(), compared, ranges, hashKey);
+        return new FieldIndexAudit(
+                index.index(), describe(index), index.table(), index.keys(), compared, ranges, hashKey);
     }
 
     private static long end(DeclaredIndex index, long entries) {
         return Math.min(entries, index.index().reached().entries());
     }
 
-    /** The values that the entries from a sequence on have erased. */
+    /** Returns the sequences of the values that were erased by entries at or after {@code sequence}. */
     private SequenceSet erasedSince(long sequence) throws IOException {
         SequenceSet erased = new SequenceSet();
         LedgerPoint head = Objects.requireNonNull(state.head());
@@ -303,16 +324,17 @@ public final class FieldIndexVerifier {
     }
 
     /**
-     * Records what is wrong with an index that was compared. Returns false if it must be compared again.
+     * Evaluates the comparison of an index with the ledger, checks uniqueness, and records any failure. Returns false
+     * if the index must be compared again.
      *
      * @param erased the values that were erased during the comparison
-     * @param erasure as for {@link #run}
+     * @param erasure the newest erasure at the start of the comparison
      */
     private boolean finish(DeclaredIndex index, FieldIndexAudit audit, SequenceSet erased, long entries, long erasure)
             throws IOException {
         List<Span> differing = audit.differing();
         if (differing.stream().allMatch(range -> erased.next(range.first()) < range.end())) {
-            unsettled.put(index.sequence(), differing);
+            rangesToRecheck.put(index.sequence(), differing);
             Step unique = () -> new UniqueIndexAudit(state.index(), state.ledger(), state.erasedValues(), index.table())
                     .check(index.index(), index.name(), end(index, entries));
             return differing.isEmpty() && (!index.isUnique() || run(unique, index.sequence(), index, erasure));
@@ -324,7 +346,7 @@ public final class FieldIndexVerifier {
         return true;
     }
 
-    private static String named(DeclaredIndex index) {
+    private static String describe(DeclaredIndex index) {
         return index.name() + " of table " + index.table();
     }
 }

@@ -48,33 +48,43 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The declared indexes of an open database. They follow the ledger: a background thread reads what was written and adds
- * it to all of them in one {@link SharedScan}, and a search first adds what it lacks. So writes do nothing for them,
- * and a new index is built in the same way as an old one is kept up to date. Only a write to a table with a unique
- * index waits for that index ({@link UniqueLookup}). Writers are slowed if the indexes fall seconds behind
+ * The secondary indexes of an open database. They are maintained asynchronously: a background task reads new ledger
+ * entries, and adds them to all indexes in one {@link SharedScan}. A query first catches its index up. Writes therefore
+ * do no index work, and building a new index is the same as updating an old one. Only a write to a table with a unique
+ * index waits for that index ({@link UniqueLookup}). Writers get backpressure if the indexes fall seconds behind
  * ({@link Lag}).
  *
- * <p>Threading: any thread. Locks are taken in this order: the commit lock, this object, {@link DeclaredIndex#adding}.
+ * <p>Threading: thread-safe. The lock order is the commit lock, this object's monitor, and then
+ * {@link DeclaredIndex#adding}.
  */
 public final class FieldIndexes implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FieldIndexes.class);
 
-    /** The background thread starts when the ledger has grown by more entries than this. */
+    /** The number of new ledger entries above which the background task is woken to update the indexes. */
     static final long BEHIND_MAX = 1000;
 
-    /** If a reader lacks more entries, it first looks for newer files of the writer. */
-    private static final long MANY_MIN = 50_000;
+    /**
+     * The number of missing entries above which a read-only database looks for newer index files from the writing
+     * process, before it indexes the entries in memory.
+     */
+    private static final long REOPEN_THRESHOLD = 50_000;
 
-    /** After a crash, an index reads at most about this many entries of the ledger again. */
+    /**
+     * The number of ledger entries that an index may cover only in memory before it is flushed. This bounds the rescan
+     * after a crash.
+     */
     private static final long UNSAVED_MAX = 1_000_000;
 
-    /** With fewer entries and bytes in memory, a close flushes nothing, and the next open reads them again. */
+    /**
+     * The number of unflushed ledger entries from which an index is flushed on close. Below this and
+     * {@link #FLUSHED_AT_CLOSE_BYTES_MIN}, the next open indexes them again instead.
+     */
     private static final long FLUSHED_AT_CLOSE_MIN = 10_000;
 
     private static final long FLUSHED_AT_CLOSE_BYTES_MIN = 1 << 20;
 
-    /** The compactions that heavy load has put off run after this time without it. */
-    private static final Duration QUIET = Duration.ofSeconds(1);
+    /** How long the write load must stay low before postponed compactions run. */
+    private static final Duration QUIET_PERIOD = Duration.ofSeconds(1);
 
     private final LedgerState state;
     private final DataDirectory data;
@@ -82,38 +92,52 @@ public final class FieldIndexes implements AutoCloseable {
     private final Path directory;
     private final FieldIndexUpdater updater;
 
-    /** Only for {@link #advance}. */
+    /** The shared ledger scan of the background task. Only {@link #advance} runs it. */
     private final SharedScan<DeclaredIndex> scans;
 
-    /** By the sequence of their declaration. Replaced as a whole. */
+    /** The open indexes, keyed by the sequence of the entry that created each. The map is replaced, never modified. */
     private volatile Map<Long, DeclaredIndex> declared = Map.of();
 
-    /** The same indexes by their table. Replaced before {@link #declared}. */
+    /** The indexes of {@link #declared}, grouped by table. It is replaced just before that field. */
     private volatile Map<TableName, List<DeclaredIndex>> byTable = Map.of();
 
-    /** The number of entries when the background thread last looked at the indexes. */
-    private volatile long advanced;
+    /** The ledger's entry count at the start of the background task's last step. */
+    private volatile long entriesAtLastStep;
 
-    /** Until when the load counts as heavy. Only for {@link #advance}. */
+    /**
+     * The time, in monotonic nanoseconds, until which the write load counts as heavy. Only {@link #advance} uses it.
+     */
     private long busyUntil = Duty.MACHINE.nanos();
 
-    /** All entries of {@code _indexes} with a lower sequence are considered in {@link #declared}. */
-    private volatile long known;
+    /** The ledger's entry count up to which {@link #declared} reflects the definitions in {@code _indexes}. */
+    private volatile long definitionsReadUpTo;
 
-    /** Whether {@link #declared} must be read again although no declaration has changed. */
+    /**
+     * Whether {@link #declared} must be rebuilt although no definition has changed: at first, and after an index was
+     * closed for replacement.
+     */
     private volatile boolean stale = true;
 
-    /** Fair, so that a search gets its turn while another index is built. */
-    private final Lock adding = new ReentrantLock(true);
+    /**
+     * The update lock that all non-unique indexes share. It is fair, so that a query gets its turn while another index
+     * is being built.
+     */
+    private final Lock sharedUpdateLock = new ReentrantLock(true);
 
-    /** It ends after the writes, which may wait for it. One compaction of a large index is a long step. */
+    /**
+     * The background task that updates, flushes and compacts the indexes. It is stopped only after the writes, which
+     * may wait for it. It counts as stuck only after an hour, because one compaction of a large index is a single step.
+     */
     private final Duty duty = new Duty("field_indexes", "updating the indexes of fields", this::advance)
             .retryAfter(Duration.ofSeconds(1), Duration.ofSeconds(1))
             .stuckAfter(Duration.ofHours(1))
             .behind("entries", this::entriesBehind)
             .stoppedByOwner();
 
-    /** The indexes whose files could not be deleted. They may have parts of values. */
+    /**
+     * The sequences of dropped indexes whose files could not be deleted. Those files may still contain data from
+     * erasable values.
+     */
     private final Set<Long> undeleted = ConcurrentHashMap.newKeySet();
 
     private final Lag lag;
@@ -130,36 +154,42 @@ public final class FieldIndexes implements AutoCloseable {
         this.scans = new SharedScan<>(state.scanner());
     }
 
-    /** Begins the background work that needs the whole database: these indexes, and erasing. */
+    /**
+     * Starts the background work that needs a fully opened database: updating the secondary indexes, and executing
+     * erasures.
+     */
     public void begin() {
         state.duties().add(duty);
         if (!options.readOnly()) {
             duty.start();
             state.throttle().setSource("field_indexes", () -> Lag.pressure(lag.seconds()));
-            state.publication().addListener(this::published);
+            state.publication().addListener(this::onPublished);
             state.index().onFieldMemoryShrunk(this::wakeIfAnyIndex);
         }
         state.index().erasures().begins(state::entries, this::erase);
         state.index().wake();
-        published();
+        onPublished();
     }
 
     private static boolean isIndex(String fileName) {
         return fileName.chars().allMatch(c -> c >= '0' && c <= '9');
     }
 
-    /** Called after every publication, and when the database is open. */
-    private void published() {
+    /**
+     * Wakes the background task if the index definitions have changed, or enough entries were written. It runs after
+     * every publication of new blocks, and once at startup.
+     */
+    private void onPublished() {
         if (state.level() < IndexesTable.LEVEL || options.readOnly()) {
             return;
         }
         long entries = state.published().entries();
-        if (isOutdated(entries) || (entries - advanced > BEHIND_MAX && !declared.isEmpty())) {
+        if (isOutdated(entries) || (entries - entriesAtLastStep > BEHIND_MAX && !declared.isEmpty())) {
             wake();
         }
     }
 
-    /** Lets the background thread add what the indexes lack. */
+    /** Wakes the background task, which catches the indexes up with the ledger. */
     void wake() {
         duty.wake();
     }
@@ -173,9 +203,9 @@ public final class FieldIndexes implements AutoCloseable {
     private StepResult advance() throws IOException {
         long entries = state.published().entries();
         long now = Duty.MACHINE.nanos();
-        busyUntil = entries - advanced > BEHIND_MAX ? now + QUIET.toNanos() : busyUntil;
+        busyUntil = entries - entriesAtLastStep > BEHIND_MAX ? now + QUIET_PERIOD.toNanos() : busyUntil;
         boolean busy = now - busyUntil < 0;
-        advanced = entries;
+        entriesAtLastStep = entries;
         Collection<DeclaredIndex> all = current().values();
         SharedScan.Round round = updater.round(scans, new LinkedHashSet<>(all), entries);
         boolean more = false;
@@ -185,16 +215,22 @@ public final class FieldIndexes implements AutoCloseable {
         if (more || round.moreOrThrow()) {
             return StepResult.MORE;
         }
-        return busy ? StepResult.DONE.nextIn(QUIET) : StepResult.DONE;
+        return busy ? StepResult.DONE.nextIn(QUIET_PERIOD) : StepResult.DONE;
     }
 
-    /** What the slowest index lacks. A reader has no duty that opens the indexes. */
+    /**
+     * Returns how many ledger entries the slowest index is behind. A read-only database opens its indexes here, because
+     * it runs no background task that would.
+     */
     private long entriesBehind() throws IOException {
         long entries = state.published().entries();
         return entries - updater.slowest((options.readOnly() ? current() : declared).values(), entries);
     }
 
-    /** How far the slowest index is, as a {@link Lag.Position}. */
+    /**
+     * Returns the sequence that the slowest index has reached, or {@link Lag#BLOCKED} if an index has failed or is
+     * still in its initial build.
+     */
     private long position() throws IOException {
         long slowest = Long.MAX_VALUE;
         for (DeclaredIndex each : declared.values()) {
@@ -206,16 +242,18 @@ public final class FieldIndexes implements AutoCloseable {
         return slowest;
     }
 
-    /** Whether a failure says that the files of an index are damaged. */
-    private static boolean isDamage(Exception cause) {
+    /** Returns whether an exception shows that an index's files are corrupt, missing or in an unsupported format. */
+    private static boolean isCorruption(Exception cause) {
         return cause instanceof CorruptionException
                 || cause instanceof UnsupportedFormatException
                 || cause instanceof NoSuchFileException;
     }
 
     /**
-     * Flushes or compacts an index that has changed, or whose share of the memory has shrunk. Returns whether there was
-     * something to do.
+     * Flushes or compacts an index that has changed, or that exceeds its share of the memory. Returns whether
+     * {@link FieldIndex#maintain} had work to do.
+     *
+     * @param busy whether the write load is heavy, in which case a compaction may be postponed
      */
     private boolean maintain(DeclaredIndex index, boolean busy) throws IOException {
         if (!index.takeChanged() && !index.index().exceedsItsShare()) {
@@ -242,19 +280,23 @@ public final class FieldIndexes implements AutoCloseable {
     }
 
     /**
-     * Replaces an index if a failure says that it is damaged, and returns whether it did. A writer builds it again. A
-     * reader opens it again if a writer has changed its files.
+     * Replaces an index if a failure shows that its files are corrupt, and returns whether it did. A writable database
+     * rebuilds the index. A read-only one reopens it, and only if the writing process has changed its files.
      */
     boolean repair(DeclaredIndex index, Exception cause) throws IOException {
-        boolean helps = isDamage(cause) && (!options.readOnly() || index.index().isOvertaken());
-        if (helps) {
+        boolean repairable =
+                isCorruption(cause) && (!options.readOnly() || index.index().isOvertaken());
+        if (repairable) {
             replace(index);
-            published();
+            onPublished();
         }
-        return helps;
+        return repairable;
     }
 
-    /** Closes an index, so that its next user opens it again. A writer also deletes its files. */
+    /**
+     * Closes an index, so that it is reopened on its next use. A writable database also deletes its files, which forces
+     * a rebuild.
+     */
     synchronized void replace(DeclaredIndex index) {
         if (!closed && !index.isClosed()) {
             stale = true;
@@ -266,22 +308,30 @@ public final class FieldIndexes implements AutoCloseable {
     }
 
     private boolean isOutdated(long entries) {
-        // A reader does not insert every declaration: it finds some in the files of another process.
-        return stale || (entries > known && (options.readOnly() || state.index().newestDeclaration() >= known));
+        // A read-only database cannot rely on newestDeclaration, because it finds some definitions in SSTables of the
+        // writing process instead of inserting them.
+        return stale
+                || (entries > definitionsReadUpTo
+                        && (options.readOnly() || state.index().newestDeclaration() >= definitionsReadUpTo));
     }
 
-    /** The declared indexes, as of now. */
+    /**
+     * Returns the secondary indexes that are defined in the published ledger, keyed by the sequence that created each.
+     */
     Map<Long, DeclaredIndex> current() throws IOException {
         return declared(state.published().entries());
     }
 
-    /** As {@link #current}, by table. */
+    /** Returns the secondary indexes that are defined in the published ledger, grouped by table. */
     Map<TableName, List<DeclaredIndex>> byTable() throws IOException {
         Map<Long, DeclaredIndex> unused = current();
         return byTable;
     }
 
-    /** The indexes after at least this number of entries, by the sequence of their declaration. */
+    /**
+     * Returns the secondary indexes that are defined after at least {@code entries} ledger entries, keyed by the
+     * sequence that created each. Opens and closes indexes as needed.
+     */
     Map<Long, DeclaredIndex> declared(long entries) throws IOException {
         if (state.level() >= IndexesTable.LEVEL && isOutdated(entries)) {
             refresh(entries);
@@ -289,7 +339,10 @@ public final class FieldIndexes implements AutoCloseable {
         return declared;
     }
 
-    /** The active declarations after this number of entries, sorted by their sequence. */
+    /**
+     * Reads the definitions of the indexes that exist after the first {@code entries} ledger entries, sorted and keyed
+     * by sequence.
+     */
     static Map<Long, IndexesTable.Entry> declarations(LedgerState state, long entries) throws IOException {
         Map<Long, IndexesTable.Entry> active = new TreeMap<>();
         try (KeyCursor cursor =
@@ -308,7 +361,7 @@ public final class FieldIndexes implements AutoCloseable {
         if (closed || !isOutdated(wanted)) {
             return;
         }
-        long entries = Math.max(known, wanted);
+        long entries = Math.max(definitionsReadUpTo, wanted);
         Map<Long, DeclaredIndex> before = declared;
         Map<Long, DeclaredIndex> after = new TreeMap<>();
         for (Map.Entry<Long, IndexesTable.Entry> each :
@@ -318,7 +371,7 @@ public final class FieldIndexes implements AutoCloseable {
         }
         byTable = after.values().stream().collect(Collectors.groupingBy(DeclaredIndex::table));
         declared = after;
-        known = entries;
+        definitionsReadUpTo = entries;
         stale = false;
         for (DeclaredIndex each : before.values()) {
             if (!after.containsKey(each.sequence())) {
@@ -340,13 +393,13 @@ public final class FieldIndexes implements AutoCloseable {
                 options.readOnly() && data.writer() != null,
                 IndexKeys.hasTimes(SortField.parse(entry.fields())));
         if (entry.unique() && index.reached().isGenesis()) {
-            // The table had no entries before the declaration.
+            // A unique index requires an empty table, so skip all blocks before its definition.
             index.reach(ledger.pointAt(ledger.bodyOfSequence(sequence).header().height()));
         }
-        return new DeclaredIndex(entry, sequence, index, entry.unique() ? new ReentrantLock(true) : adding);
+        return new DeclaredIndex(entry, sequence, index, entry.unique() ? new ReentrantLock(true) : sharedUpdateLock);
     }
 
-    /** Deletes the directories of indexes that are not declared any more. */
+    /** Deletes the directories of all indexes that are not in {@code kept}. */
     private void dropOthers(Map<Long, DeclaredIndex> kept) throws IOException {
         for (String name : options.environment().fileSystem().list(directory)) {
             if (isIndex(name) && !kept.containsKey(Long.parseLong(name))) {
@@ -372,7 +425,7 @@ public final class FieldIndexes implements AutoCloseable {
         undeleted.remove(sequence);
     }
 
-    /** Throws while files of a dropped index are left. */
+    /** Retries deleting the files of dropped indexes, and throws if that fails again. */
     private synchronized void finishDrops() throws IOException {
         for (long sequence : undeleted) {
             if (!declared.containsKey(sequence)) {
@@ -381,7 +434,10 @@ public final class FieldIndexes implements AutoCloseable {
         }
     }
 
-    /** How many claims in unique indexes some writes have. Stops counting at {@link UniqueClaims#BATCH_MAX}. */
+    /**
+     * Returns how many keys (claims) the puts among some operations have in unique indexes. Counting stops at
+     * {@link UniqueClaims#BATCH_MAX}.
+     */
     public int claims(List<Operation> operations) {
         if (state.level() < IndexesTable.UNIQUE_LEVEL) {
             return 0;
@@ -398,21 +454,22 @@ public final class FieldIndexes implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            return UniqueClaims.BATCH_MAX; // Only a write that needs the index may fail.
+            return UniqueClaims.BATCH_MAX; // Assume the maximum: only a write that needs the index may fail.
         }
         return count;
     }
 
-    // ---- Following the ledger
+    // ---- Updating the indexes
 
     FieldIndexUpdater updater() {
         return updater;
     }
 
     /**
-     * Builds all indexes in the caller's thread, and returns when they have every entry that was written before.
+     * Builds all indexes in the calling thread and flushes them. Returns once they cover every entry written before the
+     * call.
      *
-     * @param progress receives the number of entries that the slowest index has, and how many there are
+     * @param progress receives the number of ledger entries that the slowest index covers, and the total
      */
     public void build(CopyProgress progress) throws IOException {
         long entries = state.published().entries();
@@ -423,19 +480,21 @@ public final class FieldIndexes implements AutoCloseable {
         }
     }
 
-    /** Removes what the indexes have of values that are being erased. */
+    /** Removes all data derived from the values with the given sequences from the indexes, as part of their erasure. */
     private void erase(long[] sequences, ErasureQueue.Pause pause) throws IOException {
         Map<Long, DeclaredIndex> all = current();
         finishDrops();
         new FieldIndexEraser(this::repair, all.values(), state.ledger()).erase(sequences, pause);
     }
 
-    // ---- Answering
+    // ---- Serving queries
 
-    /** An index that can answer a query, and the part of it that has the answer. */
+    /** A query plan: the secondary index to use, and the key range to scan in it. */
     record Choice(DeclaredIndex index, IndexRange range) {}
 
-    /** The best index for a query, or null if none helps. It may lack entries. */
+    /**
+     * Returns the best secondary index for a query, or null if none applies. The index may still be behind the ledger.
+     */
     @Nullable
     Choice choose(ParsedQuery query, long entries) throws IOException {
         Map<Long, DeclaredIndex> unused = searchable(entries);
@@ -449,7 +508,10 @@ public final class FieldIndexes implements AutoCloseable {
         return best;
     }
 
-    /** As {@link #current}. A reader first takes newer files of the writer instead of holding much in memory. */
+    /**
+     * Returns the current secondary indexes for a query. A read-only database first reopens those for which the writing
+     * process has newer files, if it would otherwise have to index many entries in memory.
+     */
     Map<Long, DeclaredIndex> searchable(long entries) throws IOException {
         if (options.readOnly()) {
             for (DeclaredIndex each : current().values()) {
@@ -458,7 +520,7 @@ public final class FieldIndexes implements AutoCloseable {
                                 > (each.index().bytesInMemory() > FLUSHED_AT_CLOSE_BYTES_MIN
                                                 || !each.index().takesMore()
                                         ? 0
-                                        : MANY_MIN)
+                                        : REOPEN_THRESHOLD)
                         && each.index().isOvertaken()) {
                     replace(each);
                 }
@@ -467,7 +529,10 @@ public final class FieldIndexes implements AutoCloseable {
         return current();
     }
 
-    /** All declared indexes, sorted by table and name. */
+    /**
+     * Returns information on all secondary indexes, sorted by table and name. Indexes that are only slightly behind are
+     * caught up first.
+     */
     public List<IndexInfo> list() throws IOException {
         long entries = state.published().entries();
         Collection<DeclaredIndex> all = current().values();

@@ -16,17 +16,20 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers a query from an index. Every current entry that the index names is read. Its value is compared with the query
- * unless the key of the index says everything that the query asks for. An entry with an array has several keys in the
- * index, and counts at one of them.
+ * Executes a query with a secondary index. It reads every current record in the index range, and evaluates the query on
+ * its value unless the index key alone proves the match. A record with an array has several index entries, and is
+ * counted at only one of them.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class IndexSearch {
-    /** The most entries with arrays that are remembered. Further ones are read again at each of their keys. */
-    private static final int REMEMBERED_MAX = 50_000;
+    /**
+     * The maximum size of {@link #countedAt}. Further records with several index entries are read again at each of
+     * those entries.
+     */
+    private static final int COUNTED_AT_MAX = 50_000;
 
-    private static final byte[] FIRST_ODD = {0};
+    private static final byte[] FIRST_OVERFLOW_KEY = {0};
 
     private final ParsedQuery query;
     private final DeclaredIndex index;
@@ -36,17 +39,24 @@ final class IndexSearch {
     private final TopHitsCollector page;
     private final Predicate<byte[]> skipped;
 
-    /** For the sequence of an entry with several keys, the hash of the key at which it counts. */
-    private final Map<Long, Integer> remembered = new HashMap<>();
+    /**
+     * Deduplicates records with several index entries. Maps a record's sequence to the hash of the index key at which
+     * it is counted.
+     */
+    private final Map<Long, Integer> countedAt = new HashMap<>();
 
     private @Nullable IndexKeys keys;
 
-    /** Whether the index has the order that is asked for, so that only the page itself is read. */
+    /** Whether the index delivers the query's sort order, so that the scan can stop when the page is full. */
     private boolean inOrder;
 
     private long count;
 
-    /** @param skipped whether a key is left out */
+    /**
+     * Prepares a scan of the chosen index range.
+     *
+     * @param skipped selects the record keys to ignore
+     */
     IndexSearch(
             ParsedQuery query,
             FieldIndexes.Choice choice,
@@ -65,21 +75,29 @@ final class IndexSearch {
     Hits run(ReadView view, IndexWorkBudget workBudget) throws IOException {
         boolean ordered = !query.sortFields().isEmpty();
         byte[] after = query.isCounting() ? null : SearchPosition.keyOf(query.after());
-        try (FieldIndexCursor walk = new FieldIndexCursor(view, index, workBudget)) {
+        try (FieldIndexCursor cursor = new FieldIndexCursor(view, index, workBudget)) {
             byte[] end = IndexKeys.endOfOdd();
-            boolean odd = walk.seek(ordered ? FIRST_ODD : from(FIRST_ODD, after), end);
-            inOrder = range.sorted() && !odd && !query.isCounting();
+            boolean hasOverflowEntry = cursor.seek(ordered ? FIRST_OVERFLOW_KEY : from(FIRST_OVERFLOW_KEY, after), end);
+            inOrder = range.sorted() && !hasOverflowEntry && !query.isCounting();
             if (after != null && ordered) {
                 after = inOrder ? SearchPosition.joined(range.beginning(), after) : null;
             }
-            if (visit(walk, odd, end, false, workBudget)) {
-                visit(walk, walk.seek(from(range.from(), after), range.to()), range.to(), after == null, workBudget);
+            if (visit(cursor, hasOverflowEntry, end, false, workBudget)) {
+                visit(
+                        cursor,
+                        cursor.seek(from(range.from(), after), range.to()),
+                        range.to(),
+                        after == null,
+                        workBudget);
             }
         }
         return query.isCounting() ? budget.counted(count, index.name()) : page.hits(budget.examined(), index.name());
     }
 
-    /** The later one of a first key and the key behind another. */
+    /**
+     * Returns the index key at which a scan begins: {@code first}, or the successor of {@code after} if that is later.
+     * {@code after} is null for the first page.
+     */
     private static byte[] from(byte[] first, byte @Nullable [] after) {
         return after == null || Arrays.compareUnsigned(after, first) < 0
                 ? first
@@ -87,60 +105,62 @@ final class IndexSearch {
     }
 
     /**
-     * Visits the entries up to a key of the index. Returns false if the page is full.
+     * Processes the index entries from the cursor's position up to the key {@code to} (exclusive). Returns false if the
+     * page is full.
      *
-     * @param whole whether the walk began at the first key of the range
+     * @param fromStart whether the scan began at the first key of the range, rather than continuing an earlier page
      */
-    private boolean visit(FieldIndexCursor walk, boolean atEntry, byte[] to, boolean whole, IndexWorkBudget workBudget)
+    private boolean visit(
+            FieldIndexCursor cursor, boolean atEntry, byte[] to, boolean fromStart, IndexWorkBudget workBudget)
             throws IOException {
-        for (boolean there = atEntry; there; there = walk.next(to)) {
-            Integer hash = walk.isOneOfSeveral() ? remembered.get(walk.sequence()) : null;
-            if (hash != null && hash != Arrays.hashCode(walk.indexKey())) {
+        for (boolean positioned = atEntry; positioned; positioned = cursor.next(to)) {
+            Integer hash = cursor.isOneOfSeveral() ? countedAt.get(cursor.sequence()) : null;
+            if (hash != null && hash != Arrays.hashCode(cursor.indexKey())) {
                 workBudget.add(1);
-            } else if (!visit(walk, hash == null, whole, workBudget)) {
+            } else if (!visit(cursor, hash == null, fromStart, workBudget)) {
                 return false;
             }
         }
         return true;
     }
 
-    private boolean visit(FieldIndexCursor walk, boolean unknown, boolean whole, IndexWorkBudget workBudget)
+    private boolean visit(FieldIndexCursor cursor, boolean unknown, boolean fromStart, IndexWorkBudget workBudget)
             throws IOException {
-        Revision found = walk.read();
+        Revision found = cursor.read();
         byte[] value = found.value();
         if (value == null || skipped.test(found.key())) {
             workBudget.add(1);
             return true;
         }
-        boolean several = walk.isOneOfSeveral();
-        boolean first = !several || (unknown && remembered.size() < REMEMBERED_MAX);
-        boolean exact = range.exact() && walk.isComplete();
-        boolean vouched =
+        boolean several = cursor.isOneOfSeveral();
+        boolean first = !several || (unknown && countedAt.size() < COUNTED_AT_MAX);
+        boolean exact = range.exact() && cursor.isComplete();
+        boolean provedByIndex =
                 exact && !query.needsValues() && (inOrder || query.sortFields().isEmpty());
-        byte[] place = vouched ? new byte[0] : matcher.place(value);
-        byte[] wanted = place == null ? null : walk.indexKey();
-        if (place != null && inOrder && !exact) {
-            // An array counts by the first fitting element.
-            wanted = SearchPosition.joined(range.beginning(), SearchPosition.joined(place, found.key()));
-        } else if (place != null && several && !(first && whole)) {
-            wanted = firstKey(found, value);
+        byte[] sortKey = provedByIndex ? new byte[0] : matcher.place(value);
+        byte[] keyToCountAt = sortKey == null ? null : cursor.indexKey();
+        if (sortKey != null && inOrder && !exact) {
+            // A record with an array is counted at its first matching element in sort order.
+            keyToCountAt = SearchPosition.joined(range.beginning(), SearchPosition.joined(sortKey, found.key()));
+        } else if (sortKey != null && several && !(first && fromStart)) {
+            keyToCountAt = firstKey(found, value);
         }
-        boolean here = Arrays.equals(wanted, walk.indexKey());
+        boolean countsHere = Arrays.equals(keyToCountAt, cursor.indexKey());
         if (several && first) {
-            remembered.put(found.sequence(), Arrays.hashCode(wanted));
+            countedAt.put(found.sequence(), Arrays.hashCode(keyToCountAt));
         }
-        if (first || (unknown && here)) {
+        if (first || (unknown && countsHere)) {
             budget.examine(value.length);
-            if (!vouched) {
-                matcher.recordGaps(found.key(), value, place != null);
+            if (!provedByIndex) {
+                matcher.recordGaps(found.key(), value, sortKey != null);
             }
         } else {
             workBudget.add(SearchBudget.workOfEntry(value.length));
         }
-        return place == null || !here || take(found, place, walk.indexKey());
+        return sortKey == null || !countsHere || take(found, sortKey, cursor.indexKey());
     }
 
-    private boolean take(Revision found, byte[] place, byte[] indexKey) {
+    private boolean take(Revision found, byte[] sortKey, byte[] indexKey) {
         if (query.isCounting()) {
             matcher.total();
             count++;
@@ -150,19 +170,22 @@ final class IndexSearch {
             return page.addNext(found, SearchPosition.ofIndex(index.sequence(), indexKey));
         }
         if (inOrder) {
-            byte[] placeAndKey = Arrays.copyOfRange(indexKey, range.beginning().length, indexKey.length);
-            return page.addNext(found, SearchPosition.ofOrder(placeAndKey));
+            byte[] sortKeyAndKey = Arrays.copyOfRange(indexKey, range.beginning().length, indexKey.length);
+            return page.addNext(found, SearchPosition.ofOrder(sortKeyAndKey));
         }
-        page.add(found, SearchPosition.ofOrder(SearchPosition.joined(place, found.key())));
+        page.add(found, SearchPosition.ofOrder(SearchPosition.joined(sortKey, found.key())));
         return true;
     }
 
-    /** The position that an entry which the query finds has in the order of the index. Does not read the index. */
+    /**
+     * Returns the page position that a matching record has in the order of the index. It is computed from the value,
+     * without reading the index.
+     */
     byte[] position(Revision found, byte[] value) {
         return SearchPosition.ofIndex(index.sequence(), firstKey(found, value));
     }
 
-    /** The first key in the range that the index has for an entry which the query finds. */
+    /** Returns the first index key in the scanned range that a matching record has. */
     private byte[] firstKey(Revision found, byte[] value) {
         if (keys == null) {
             keys = new IndexKeys(index.fields(), false, budget::work);

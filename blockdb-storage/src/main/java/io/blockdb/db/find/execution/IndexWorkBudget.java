@@ -10,14 +10,15 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The work that a search does for an index and that finds nothing: it adds what the index lacks, and passes over old
- * revisions and further elements of arrays. That may cost more than reading the table. So the keys of the table are
- * counted alongside, each of them allows some more work, and the search gives up the index when they run out.
+ * Limits a query's overhead from using a secondary index: catching the index up, and skipping outdated entries and
+ * duplicates from arrays. That overhead can exceed the cost of a table scan. So this class steps through the table's
+ * keys alongside, and each key grants the work that reading its record would cost. When the keys run out, the query
+ * abandons the index. The unit of work is one index entry.
  *
- * <p>Work is measured in entries of an index. Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class IndexWorkBudget implements Closeable {
-    /** This much work is allowed with any table. */
+    /** The overhead, in index entries, that is allowed however small the table is. */
     private static final long WORK_MIN = 10_000;
 
     private final ReadView view;
@@ -28,7 +29,7 @@ final class IndexWorkBudget implements Closeable {
     private long work;
     private long allowed = WORK_MIN;
 
-    /** Ends the use of an index. */
+    /** Thrown to make a query abandon its secondary index, and scan the table instead. */
     static final class BudgetExceededException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -43,7 +44,7 @@ final class IndexWorkBudget implements Closeable {
         this.budget = budget;
     }
 
-    /** Counts work. Throws {@link BudgetExceededException} if reading the table is cheaper. */
+    /** Charges overhead, in index entries. Throws {@link BudgetExceededException} if a table scan would be cheaper. */
     void add(int more) {
         budget.work(more);
         work += more;
@@ -51,7 +52,7 @@ final class IndexWorkBudget implements Closeable {
             allowed += SearchBudget.workOfEntry(nextValueLength());
             counted++;
         }
-        // The table has too many keys to be read. The work is limited all the same.
+        // The table has more keys than the query may scan, so they grant no more work. A fixed limit still applies.
         if (work > allowed && work / SearchBudget.WORK_OF_KEY > Query.SCAN_MAX) {
             throw new BudgetExceededException(null);
         }
@@ -67,7 +68,7 @@ final class IndexWorkBudget implements Closeable {
             }
             return keys.valueLength();
         } catch (IOException e) {
-            throw new BudgetExceededException(e); // Reading the table reports it.
+            throw new BudgetExceededException(e); // The table scan will report the error.
         }
     }
 

@@ -18,10 +18,10 @@ import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers a query, from an index if one has all of its entries, else by reading the values of the table. Whatever keeps
- * the index from answering, the table has the answer too.
+ * Executes one query: with a secondary index if one contains all possible matches, and otherwise by scanning the table.
+ * If the index is too far behind, too costly or corrupt, the query falls back to the table scan.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class QueryExecution {
     private final ReadView view;
@@ -31,24 +31,27 @@ public final class QueryExecution {
     private final QueryMatcher matcher;
     private final NavigableMap<byte[], ReadView> replaced;
 
-    /** The index that was tried last, or null. */
+    /** The index and range that were tried last, or null if none was. */
     private @Nullable Choice choice;
 
     /**
-     * @param goingOn called regularly; an exception ends the search
-     * @param replaced keys that are read in other views. Only for a query that lists no entries
+     * Prepares the execution of a query on a view.
+     *
+     * @param checkCancelled called regularly. It may throw to abort the query
+     * @param replaced keys that must be read from other views, each with its view. Only for a query that counts or
+     *     aggregates
      */
     public QueryExecution(
             ReadView view,
             FieldIndexes indexes,
             ParsedQuery query,
-            Runnable goingOn,
+            Runnable checkCancelled,
             NavigableMap<byte[], ReadView> replaced) {
         this.replaced = replaced;
         this.view = view;
         this.indexes = indexes;
         this.query = query;
-        this.budget = new SearchBudget(query, goingOn);
+        this.budget = new SearchBudget(query, checkCancelled);
         this.matcher = new QueryMatcher(query, budget::work);
     }
 
@@ -72,16 +75,19 @@ public final class QueryExecution {
         return replaced.isEmpty() ? others : budget.counted(count, others.index());
     }
 
-    /** Counts an entry as read, and returns its place in the order, or null if it is not found. */
+    /**
+     * Counts a record against the scan limit, and evaluates the query on it. Returns its sort key, or null if it does
+     * not match.
+     */
     private byte @Nullable [] examine(Revision found) {
         byte[] value = found.value();
         budget.examine(value == null ? 0 : value.length);
-        byte[] place = matcher.place(value);
-        matcher.recordGaps(found.key(), value, place != null);
-        return place;
+        byte[] sortKey = matcher.place(value);
+        matcher.recordGaps(found.key(), value, sortKey != null);
+        return sortKey;
     }
 
-    private void beginAgain() {
+    private void restart() {
         budget.beginAgain();
         matcher.reset();
     }
@@ -94,11 +100,15 @@ public final class QueryExecution {
         return !query.isCounting() && query.sortFields().isEmpty() && !followsIndex();
     }
 
-    /** The answer of an index, or null if the table must be read. */
-    private @Nullable Hits fromIndex(boolean mayRepeat) throws IOException {
+    /**
+     * Executes the query with a secondary index. Returns null if the table must be scanned instead.
+     *
+     * @param mayRetry whether to retry once if the index was replaced or repaired
+     */
+    private @Nullable Hits fromIndex(boolean mayRetry) throws IOException {
         Choice chosen = null;
         try (IndexWorkBudget workBudget = new IndexWorkBudget(view, query, budget)) {
-            chosen = followsIndex() ? begun() : indexes.choose(query, view.entries());
+            chosen = followsIndex() ? indexOfEarlierPages() : indexes.choose(query, view.entries());
             choice = chosen;
             if (chosen == null
                     || !(followsIndex()
@@ -106,31 +116,31 @@ public final class QueryExecution {
                             : indexes.updater().reaches(chosen.index(), view.entries(), workBudget::add))) {
                 return null;
             }
-            beginAgain();
+            restart();
             return new IndexSearch(query, chosen, matcher, budget, replaced::containsKey).run(view, workBudget);
         } catch (IndexWorkBudget.BudgetExceededException e) {
             indexes.wake();
         } catch (SearchLimitException e) {
             if (budget.isEnded() || !followsKeys()) {
-                throw e; // The table has even more entries, and all of them would be read.
+                throw e; // A table scan would have to read at least as many entries.
             }
         } catch (IOException | IllegalStateException e) {
             if (budget.isEnded() || (choice == null && followsIndex())) {
                 throw e;
             }
-            // The index is damaged, cannot be updated, or was deleted just now.
-            if (mayRepeat && chosen != null && (chosen.index().isClosed() || indexes.repair(chosen.index(), e))) {
+            // The index is corrupt, cannot be updated, or was just deleted.
+            if (mayRetry && chosen != null && (chosen.index().isClosed() || indexes.repair(chosen.index(), e))) {
                 return fromIndex(false);
             }
         }
         if (chosen != null) {
-            beginAgain();
+            restart();
         }
         return null;
     }
 
-    /** The index in whose order the earlier pages were. */
-    private Choice begun() throws IOException {
+    /** Returns the index that the earlier pages of this query used, and whose order this page must continue. */
+    private Choice indexOfEarlierPages() throws IOException {
         DeclaredIndex index = indexes.searchable(view.entries()).get(SearchPosition.index(query.after()));
         IndexRange range = index == null || !index.table().equals(query.table())
                 ? null
@@ -162,8 +172,8 @@ public final class QueryExecution {
             while (cursor.next()) {
                 Revision found = cursor.revision();
                 byte[] value = found.value();
-                byte[] place = replaced.containsKey(found.key()) ? null : examine(found);
-                if (value == null || place == null) {
+                byte[] sortKey = replaced.containsKey(found.key()) ? null : examine(found);
+                if (value == null || sortKey == null) {
                     continue;
                 }
                 if (query.isCounting()) {
@@ -172,7 +182,7 @@ public final class QueryExecution {
                 } else if (order != null) {
                     page.add(found, order.position(found, value));
                 } else if (!followsKeys()) {
-                    page.add(found, SearchPosition.ofOrder(SearchPosition.joined(place, found.key())));
+                    page.add(found, SearchPosition.ofOrder(SearchPosition.joined(sortKey, found.key())));
                 } else if (!page.addNext(found, SearchPosition.ofKeys(found.key()))) {
                     break;
                 }

@@ -11,42 +11,52 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the entries that a search reads, and ends it when there are too many or when its caller says so.
+ * Counts the records that a query reads, and aborts the query when it exceeds its scan limit or its caller cancels it.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class SearchBudget {
-    /** Work is measured in entries of an index. So many take a few milliseconds. */
+    /**
+     * The work between two checks for cancellation, in units of one index entry. This much takes a few milliseconds.
+     */
     private static final int WORK_BETWEEN_CALLS = 8000;
 
-    /** The work of reading an entry of the table, without its value. */
+    /** The cost of reading one record without its value, in units of one index entry. */
     static final int WORK_OF_KEY = 8;
 
     private final ParsedQuery query;
-    private final Runnable goingOn;
+    private final Runnable checkCancelled;
     private boolean indexed;
-    private boolean ended;
+    private boolean cancelled;
     private long examined;
     private long workUntilCall;
 
-    /** @param goingOn called regularly; an exception ends the search */
-    SearchBudget(ParsedQuery query, Runnable goingOn) {
+    /**
+     * Creates the budget for one query.
+     *
+     * @param checkCancelled called regularly. It may throw to abort the query
+     */
+    SearchBudget(ParsedQuery query, Runnable checkCancelled) {
         this.query = query;
-        this.goingOn = goingOn;
+        this.checkCancelled = checkCancelled;
     }
 
-    /** The work of reading an entry with a value of this length. */
+    /** Returns the cost of reading a record whose value has this many bytes, in units of one index entry. */
     static int workOfEntry(int valueLength) {
         return WORK_OF_KEY + valueLength / 64;
     }
 
-    /** Counts from zero, because the search begins to use an index or has given it up. */
+    /** Resets the count of records read, because the query is starting to use a secondary index or has abandoned it. */
     void beginAgain() {
         indexed = true;
         examined = 0;
     }
 
-    /** Counts an entry that was read. */
+    /**
+     * Counts one record as read.
+     *
+     * @throws SearchLimitException if the query has already reached its scan limit
+     */
     void examine(int valueLength) {
         if (examined == query.scanMax()) {
             List<SortField> fields =
@@ -66,27 +76,27 @@ final class SearchBudget {
         examined++;
     }
 
-    /** Counts any work, and asks the caller from time to time whether the search goes on. */
+    /** Charges work in units of one index entry, and periodically checks for cancellation. */
     void work(int done) {
         workUntilCall -= done;
         if (workUntilCall < 0) {
             workUntilCall = WORK_BETWEEN_CALLS;
-            ended = true;
-            goingOn.run();
-            ended = false;
+            cancelled = true;
+            checkCancelled.run();
+            cancelled = false;
         }
     }
 
-    /** Whether the caller has ended the search. */
+    /** Returns whether the caller has cancelled the query, by throwing from its callback. */
     boolean isEnded() {
-        return ended;
+        return cancelled;
     }
 
     long examined() {
         return examined;
     }
 
-    /** The answer of a search that only counts. */
+    /** Returns the result of a query that only counts. {@code index} is the name of the index used, or null. */
     Hits counted(long count, @Nullable String index) {
         return new Hits(List.of(), count, true, examined, index);
     }

@@ -15,18 +15,21 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the rules from the unique indexes of an engine. An index first gets every block that it lacks, so the answer
- * does not depend on how far the background work has come.
+ * Gives batch validation access to a database's unique indexes. Each look-up first catches the index up with all
+ * applied blocks, so its result does not depend on the progress of the background task.
  *
- * <p>Threading: the committer only.
+ * <p>Threading: confined to the thread that holds the commit lock.
  */
 public final class UniqueLookup implements UniqueIndexes {
     private final LedgerState state;
     private final FieldIndexes indexes;
     private Map<TableName, List<UniqueIndex>> byTable = Map.of();
 
-    /** The entries of {@code _indexes} below this sequence are in {@link #byTable}. */
-    private long known = -1;
+    /**
+     * The ledger's entry count up to which {@link #byTable} reflects the definitions in {@code _indexes}; -1 before the
+     * first read.
+     */
+    private long definitionsReadUpTo = -1;
 
     public UniqueLookup(LedgerState state, FieldIndexes indexes) {
         this.indexes = indexes;
@@ -40,7 +43,7 @@ public final class UniqueLookup implements UniqueIndexes {
 
     @Override
     public List<UniqueIndex> of(TableName table) throws IOException {
-        if (state.index().newestDeclaration() >= known) {
+        if (state.index().newestDeclaration() >= definitionsReadUpTo) {
             Map<TableName, List<UniqueIndex>> found = new HashMap<>();
             FieldIndexes.declarations(state, applied()).forEach((sequence, entry) -> {
                 if (entry.unique()) {
@@ -49,7 +52,7 @@ public final class UniqueLookup implements UniqueIndexes {
                 }
             });
             byTable = found;
-            known = applied();
+            definitionsReadUpTo = applied();
         }
         return byTable.getOrDefault(table, List.of());
     }
@@ -58,7 +61,7 @@ public final class UniqueLookup implements UniqueIndexes {
     public @Nullable Claimant newest(UniqueIndex unique, byte[] claim, long before) throws IOException {
         boolean repaired = false;
         for (; ; ) {
-            state.checkWritable(); // Closing the database does not wait for a whole rebuild.
+            state.checkWritable(); // Throws on close, which thus need not wait for a whole rebuild.
             DeclaredIndex index =
                     Objects.requireNonNull(indexes.declared(applied()).get(unique.sequence()));
             if (index.index().reached().entries() < applied()) {

@@ -8,34 +8,36 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segment to which a {@link Ledger} appends, and how far the ledger is synced. After a failed write or sync it
- * syncs nothing more, because a second sync would succeed although data was lost.
+ * Holds the segment to which a {@link Ledger} appends, and tracks how much of the ledger is synced. After a failed
+ * write or fsync, it rejects all further syncs, because a retried fsync would succeed although data was lost.
  *
- * <p>Threading: the committer begins and seals segments; any thread syncs.
+ * <p>Threading: only the committer (the holder of the commit lock) begins and seals segments. Any thread may sync.
  */
 final class ActiveSegment {
     private final boolean readOnly;
 
-    /** Held while the segment is synced or replaced. */
+    /** Held while the segment is synced, sealed, replaced or closed. */
     private final Object syncLock = new Object();
 
     private volatile long syncedBlocks;
-    /** The last segment is synced at least up to here. */
-    private volatile BlockPlace syncedPlace;
+    /**
+     * The location up to which the ledger is known to be synced. It may still be in a segment before the active one.
+     */
+    private volatile BlockPlace syncedLocation;
 
     private volatile @Nullable IOException failure;
     private volatile boolean closed;
 
     /**
-     * Used by the committer, replaced under the lock. Null after the last segment was sealed, until the next
-     * append.
+     * The writer of the active segment. Null if the ledger is read-only or closed, or has no unsealed segment. The
+     * committer reads this field without a lock, and it is replaced under {@link #syncLock}.
      */
     private @Nullable SegmentWriter writer;
 
-    ActiveSegment(LedgerRecovery.RecoveryResult found, @Nullable SegmentWriter writer, boolean readOnly) {
+    ActiveSegment(LedgerRecovery.RecoveryResult recovered, @Nullable SegmentWriter writer, boolean readOnly) {
         this.readOnly = readOnly;
-        this.syncedBlocks = found.durableBlocks();
-        this.syncedPlace = Segment.beginOf(Math.max(1, found.lastSegment()));
+        this.syncedBlocks = recovered.durableBlocks();
+        this.syncedLocation = Segment.beginOf(Math.max(1, recovered.lastSegment()));
         this.writer = writer;
     }
 
@@ -48,7 +50,7 @@ final class ActiveSegment {
         return syncedBlocks;
     }
 
-    /** Records how many blocks another process has synced. */
+    /** Records how many blocks the writing process has synced. A read-only ledger calls this when it refreshes. */
     void followed(long blocks) {
         syncedBlocks = blocks;
     }
@@ -57,7 +59,7 @@ final class ActiveSegment {
         if (end == null) {
             return 0;
         }
-        BlockPlace synced = syncedPlace;
+        BlockPlace synced = syncedLocation;
         long offset = end.place().offset();
         return end.place().segment() == synced.segment() ? offset - synced.offset() : offset;
     }
@@ -89,7 +91,10 @@ final class ActiveSegment {
         }
     }
 
-    /** Seals, syncs and closes the segment, unless that was done. */
+    /**
+     * Seals, syncs and closes the active segment, which ends at {@code before}. Does nothing if there is no active
+     * segment.
+     */
     void sealSegment(LedgerPoint before) throws IOException {
         SegmentWriter full = writer;
         if (full == null) {
@@ -104,7 +109,10 @@ final class ActiveSegment {
         }
     }
 
-    /** Syncs up to the head, which is read only when no other sync runs. */
+    /**
+     * Makes all appended blocks durable. {@code head} is read only after any concurrent sync has finished, so one fsync
+     * also covers the blocks that were appended during that wait.
+     */
     void sync(Supplier<@Nullable LedgerPoint> head) throws IOException {
         synchronized (syncLock) {
             IOException failed = failure;
@@ -120,7 +128,7 @@ final class ActiveSegment {
             if (current == null) {
                 throw new IllegalStateException("the ledger is closed");
             }
-            // Sealing syncs a segment, so all blocks that are not synced lie in this one.
+            // Sealing syncs a segment, so all unsynced blocks are in the active segment.
             assert target.place().segment() == current.header().fileNumber() : target;
             try {
                 current.sync(target.place().offset());
@@ -129,11 +137,11 @@ final class ActiveSegment {
                 throw e;
             }
             syncedBlocks = target.blocks();
-            syncedPlace = target.place();
+            syncedLocation = target.place();
         }
     }
 
-    /** Stops all writes. Keeps the first cause. */
+    /** Marks the ledger as failed, so that all later appends and syncs are rejected. Only the first cause is kept. */
     void fail(Throwable cause) {
         synchronized (syncLock) {
             if (failure == null) {
@@ -143,8 +151,8 @@ final class ActiveSegment {
     }
 
     /**
-     * Uses the same lock as other syncs, because data lost in a failed sync must not count as written after the next
-     * one.
+     * Syncs a segment file in which erased values were overwritten. This is serialised with the ledger's other syncs,
+     * and a failure stops them too. Otherwise a later fsync could succeed although the failed one lost data.
      */
     void syncErased(WritableFile file) throws IOException {
         synchronized (syncLock) {
@@ -158,7 +166,7 @@ final class ActiveSegment {
         }
     }
 
-    /** Removes the zeros that were written ahead. */
+    /** Truncates the preallocated zeros at the end of the active segment, unless a write has failed. */
     void cutAhead() throws IOException {
         synchronized (syncLock) {
             SegmentWriter current = writer;

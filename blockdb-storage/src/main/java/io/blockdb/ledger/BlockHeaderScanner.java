@@ -9,14 +9,16 @@ import java.io.Closeable;
 import java.io.IOException;
 
 /**
- * Reads the block headers of the ledger in order and hashes them. It reads entries only in short frames. Only the chain
- * is checked: each header must contain the hash of the previous one. So if the last hash is the expected one, all
- * headers were correct.
+ * Reads the ledger's block headers in order and returns their hashes. Entries are read only from short frames, which do
+ * not store the whole header. Only the hash chain is checked: each header must contain the hash of the previous one. So
+ * if the last hash is the expected one, all headers were correct.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class BlockHeaderScanner implements Closeable {
-    /** Large enough for a hundred small frames, and small enough to waste little on large ones. */
+    /**
+     * The size of the read buffer in bytes. It holds a hundred small frames, and wastes little when frames are large.
+     */
     private static final int WINDOW = 32 << 10;
 
     private final byte[] hash = new byte[Hash.LENGTH];
@@ -33,19 +35,20 @@ final class BlockHeaderScanner implements Closeable {
         start.lastHash().copyTo(hash, 0);
     }
 
-    /** Height of the next block. */
+    /** Returns the height of the block that {@link #next} reads next. */
     long height() {
         return height;
     }
 
     /**
-     * Reads the next header, which must exist.
+     * Reads the next block header, which must exist, and returns the block's hash.
      *
-     * @param checked whether the caller knows that another block follows and has the right hash of this one
-     * @return the block's hash, in an array that the next call overwrites
-     * @throws CorruptionException if a block is damaged or does not follow the previous one
+     * @param chainChecked whether the caller has already checked that a further block follows and contains this block's
+     *     hash. The hash may then be copied from that block instead of being computed
+     * @return the hash, in an array that the next call overwrites
+     * @throws CorruptionException if the block is corrupt or does not follow the previous one
      */
-    byte[] next(boolean checked) throws IOException {
+    byte[] next(boolean chainChecked) throws IOException {
         SegmentReader frames = reader.at(segmentNumber, WINDOW);
         while (frames.kindAt(offset) == SegmentReader.Kind.SEAL) {
             segmentNumber++;
@@ -53,7 +56,7 @@ final class BlockHeaderScanner implements Closeable {
             frames = reader.at(segmentNumber, WINDOW);
         }
         FrameFormat.Head head = frames.headAt(offset);
-        if (!checked || head.height() != height || !takeHashFromNext(frames, head)) {
+        if (!chainChecked || head.height() != height || !takeHashFromNext(frames, head)) {
             computeHash(frames, head);
         }
         offset += head.frameLength();

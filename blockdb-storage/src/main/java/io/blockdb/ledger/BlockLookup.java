@@ -9,44 +9,58 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds and reads single blocks by height or by sequence number.
+ * Finds and reads single blocks by height or by sequence number. A block's <i>body</i> is the block without the values
+ * that have their own frames.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class BlockLookup {
-    /** {@link #bodiesFrom} ends before its frames get longer than this. */
+    /**
+     * The maximum total length in bytes of the frames that one call of {@link #bodiesFrom} covers. The first frame is
+     * read even if it is longer.
+     */
     private static final int READ_AHEAD_BYTES_MAX = 64 << 10;
 
     private final SegmentPool pool;
 
-    /** Where the ledger is damaged, or null. */
-    private final @Nullable CorruptionException damage;
+    /** The corruption that follows the readable part of a read-only ledger, or null if there is none. */
+    private final @Nullable CorruptionException corruption;
 
-    BlockLookup(SegmentPool pool, @Nullable CorruptionException damage) {
+    BlockLookup(SegmentPool pool, @Nullable CorruptionException corruption) {
         this.pool = pool;
-        this.damage = damage;
+        this.corruption = corruption;
     }
 
-    /** Reads the block at an offset, with or without the values that have their own frames. */
+    /**
+     * Reads the block at an offset of a segment. The implementation decides whether to include the values that have
+     * their own frames.
+     */
     @FunctionalInterface
     interface BlockReader {
         LedgerBlock read(SegmentReader reader, long offset) throws IOException;
     }
 
-    /** Reads the block with a height, which must be below {@code head}. */
-    LedgerBlock atHeight(@Nullable LedgerPoint head, long height, BlockReader reading) throws IOException {
+    /**
+     * Reads the block at {@code height}, which must be before {@code head}, the end of the ledger (null if the ledger
+     * is empty).
+     */
+    LedgerBlock atHeight(@Nullable LedgerPoint head, long height, BlockReader blockReader) throws IOException {
         checkBelow("height", height, head == null ? 0 : head.blocks());
-        return read(pool.segmentOfHeight(height), height, Long.MAX_VALUE, reading);
-    }
-
-    /** Reads the block that contains a sequence number, which must be below {@code head}. */
-    LedgerBlock ofSequence(@Nullable LedgerPoint head, long sequence, BlockReader reading) throws IOException {
-        checkBelow("sequence", sequence, head == null ? 0 : head.entries());
-        return read(pool.segmentOfSequence(sequence), Long.MAX_VALUE, sequence, reading);
+        return read(pool.segmentOfHeight(height), height, Long.MAX_VALUE, blockReader);
     }
 
     /**
-     * Reads the bodies of the blocks from the nearest frame in the index up to the one that contains a sequence number.
+     * Reads the block that contains {@code sequence}, which must be before {@code head}, the end of the ledger (null if
+     * the ledger is empty).
+     */
+    LedgerBlock ofSequence(@Nullable LedgerPoint head, long sequence, BlockReader blockReader) throws IOException {
+        checkBelow("sequence", sequence, head == null ? 0 : head.entries());
+        return read(pool.segmentOfSequence(sequence), Long.MAX_VALUE, sequence, blockReader);
+    }
+
+    /**
+     * Reads consecutive blocks without their separately framed values. The last is the block that contains
+     * {@code sequence}, and the first is the nearest block at or before it that the segment's frame index lists.
      */
     List<LedgerBlock> bodiesUpTo(@Nullable LedgerPoint head, long sequence) throws IOException {
         checkBelow("sequence", sequence, head == null ? 0 : head.entries());
@@ -66,8 +80,9 @@ final class BlockLookup {
     }
 
     /**
-     * Reads the body of the block that contains {@code first}, and those after it up to the one that contains {@code
-     * last}. It stops early after many bytes, at the end of the segment, and before a block that cannot be read.
+     * Reads consecutive blocks without their separately framed values, from the block that contains sequence
+     * {@code first} to the one that contains {@code last}. Stops early at {@link #READ_AHEAD_BYTES_MAX}, at the end of
+     * the segment, and before a later block that is unreadable.
      */
     List<LedgerBlock> bodiesFrom(@Nullable LedgerPoint head, long first, long last) throws IOException {
         long entries = head == null ? 0 : head.entries();
@@ -86,7 +101,10 @@ final class BlockLookup {
         }
     }
 
-    /** The body of the next block if its frame ends before an offset of the same segment; otherwise null. */
+    /**
+     * Reads the block after {@code block}, without its separately framed values. Returns null if that block is not in
+     * this segment, extends beyond offset {@code end}, is unreadable, or does not continue the heights and sequences.
+     */
     private static @Nullable LedgerBlock bodyAfter(LedgerBlock block, SegmentReader reader, long end) {
         long offset = block.place().offset() + block.frameLength();
         try {
@@ -100,15 +118,15 @@ final class BlockLookup {
                     && next.header().firstSequence() == block.header().firstSequence() + block.entryCount();
             return follows ? next : null;
         } catch (IOException unreadable) {
-            return null; // Whoever needs that block gets the failure then.
+            return null; // A later read that needs this block reports the failure.
         }
     }
 
-    private LedgerBlock read(long number, long height, long sequence, BlockReader reading) throws IOException {
+    private LedgerBlock read(long number, long height, long sequence, BlockReader blockReader) throws IOException {
         try (Segment segment = pool.acquire(number)) {
             SegmentReader reader = new SegmentReader(segment, SegmentReader.SMALL_WINDOW);
             FrameIndex index = pool.frames().checked(reader, height, sequence);
-            return reading.read(reader, reader.find(index, height, sequence));
+            return blockReader.read(reader, reader.find(index, height, sequence));
         }
     }
 
@@ -116,8 +134,8 @@ final class BlockLookup {
         if (found >= 0 && found < end) {
             return;
         }
-        if (found >= 0 && damage != null) {
-            throw damage.toldAs(damage.reason());
+        if (found >= 0 && corruption != null) {
+            throw corruption.toldAs(corruption.reason());
         }
         throw new IllegalArgumentException(what + " " + found + " is not in the ledger, which ends at " + end);
     }

@@ -7,61 +7,70 @@ import io.blockdb.base.Position;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that the steps of a {@link LedgerScanner} fit together: every block must follow the previous one, and every
- * segment must match its seal and follow the previous segment. After unreadable data, the check continues from the next
- * readable block.
+ * Checks the hash chain of the blocks and segments that a {@link LedgerScanner} returns. Every block must follow the
+ * previous one, and every segment must match its seal and follow the previous segment. After unreadable data, the check
+ * resumes at the next readable block.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class ChainAudit {
     private final Findings findings;
     private LedgerPoint point;
-    /** Whether the data before the next block was unreadable. */
-    private boolean hole;
+    /** Whether unreadable data follows {@link #point}, so that the next block need not follow it directly. */
+    private boolean afterUnreadable;
 
     private SegmentFormat.@Nullable Header segment;
 
-    /** Receives the findings. */
+    /** Receives the audit's results: each block's hash, corruption, and ranges of missing blocks. */
     public interface Findings {
-        /** Reports damage in or before the block with this height. */
-        void damage(CorruptionException damage, long height);
+        /** Reports corruption in or before the block at {@code height}. */
+        void damage(CorruptionException corruption, long height);
 
         /**
-         * Reports the next block, in order of height, with its hash. This includes an unreadable block if the next one
-         * contains its hash.
+         * Reports the hash of the next block, in order of height. An unreadable block is reported too if its successor
+         * supplies its hash.
          */
         void block(long height, Hash hash);
 
-        /** Reports that nothing is known about the blocks from {@code from} to {@code to} - 1. */
+        /**
+         * Reports that the blocks from height {@code from} (inclusive) to {@code to} (exclusive) are missing or
+         * unreadable, so their hashes are not reported.
+         */
         void missing(long from, long to);
     }
 
-    /** @param start the point that the first block must follow */
+    /** Creates an audit that expects its first block directly after {@code start}. */
     public ChainAudit(LedgerPoint start, Findings findings) {
         this.point = start;
         this.findings = findings;
     }
 
-    /** The point after the last readable block. */
+    /** Returns the point in the ledger after the last readable block. */
     public LedgerPoint point() {
         return point;
     }
 
-    /** Whether the last data was unreadable, so that the ledger may continue after {@link #point}. */
+    /**
+     * Returns whether the most recently added data was unreadable, in which case the ledger may continue after
+     * {@link #point}.
+     */
     public boolean endsUnreadable() {
-        return hole;
+        return afterUnreadable;
     }
 
-    /** Adds a block that is valid by itself. */
+    /**
+     * Checks that a successfully decoded block belongs to the ledger and continues the chain, and reports the block's
+     * hash.
+     */
     public void add(RawBlock raw, LedgerBlock block) {
         try {
             block.checkLedger(raw.ledgerId());
         } catch (CorruptionException e) {
-            damage(e);
+            reportCorruption(e);
         }
         long height = block.header().height();
-        if (hole) {
-            pass(
+        if (afterUnreadable) {
+            skipTo(
                     height,
                     block.header().previousHash(),
                     block.corrupt("expected a height of at least " + point.blocks() + ", found " + height));
@@ -69,28 +78,28 @@ public final class ChainAudit {
             try {
                 block.follow(point);
             } catch (CorruptionException e) {
-                damage(e);
-                pass(height, block.header().previousHash(), null);
+                reportCorruption(e);
+                skipTo(height, block.header().previousHash(), null);
             }
         }
-        hole = false;
+        afterUnreadable = false;
         findings.block(height, block.hash());
         point = block.pointBehind();
     }
 
-    /** Adds a block that cannot be read. */
-    public void addUnreadable(CorruptionException damage) {
-        damage(damage);
-        hole = true;
+    /** Reports a corrupt block, after which the next readable block may have any later height. */
+    public void addUnreadable(CorruptionException corruption) {
+        reportCorruption(corruption);
+        afterUnreadable = true;
     }
 
-    /** Adds a step that is not a block. */
+    /** Checks a scan result other than a block: the start of a segment, a seal, or corruption. */
     public void add(LedgerScanStep step) {
-        CorruptionException damage = step.damage();
+        CorruptionException corruption = step.damage();
         Segment at = step.segment();
         SegmentFormat.Seal seal = step.seal();
-        if (damage != null) {
-            addUnreadable(damage);
+        if (corruption != null) {
+            addUnreadable(corruption);
         } else if (seal != null && at != null) {
             checkSeal(at, seal, step.offset());
         } else if (at != null) {
@@ -99,14 +108,14 @@ public final class ChainAudit {
     }
 
     private void checkSeal(Segment at, SegmentFormat.Seal seal, long offset) {
-        if (hole) {
-            pass(seal.lastHeight() + 1, seal.lastHash(), null);
+        if (afterUnreadable) {
+            skipTo(seal.lastHeight() + 1, seal.lastHash(), null);
             return;
         }
         try {
             LedgerCursor.checkSeal(at, seal, offset, point);
         } catch (CorruptionException e) {
-            damage(e);
+            reportCorruption(e);
         }
     }
 
@@ -114,8 +123,8 @@ public final class ChainAudit {
         SegmentFormat.Header header = at.header();
         SegmentFormat.Header before = segment;
         segment = header;
-        if (hole) {
-            pass(
+        if (afterUnreadable) {
+            skipTo(
                     header.firstHeight(),
                     header.previousHash(),
                     new CorruptionException(
@@ -125,7 +134,7 @@ public final class ChainAudit {
                             "segment begins too early: expected at least height " + point.blocks() + ", found "
                                     + header.firstHeight()));
             point = header.start(point.timestamp());
-            hole = false;
+            afterUnreadable = false;
             return;
         }
         boolean within = point.place().segment() == at.number() && point.place().offset() > SegmentFormat.HEADER_LENGTH;
@@ -134,16 +143,21 @@ public final class ChainAudit {
                 SegmentPool.checkFollows(at, before == null ? header : before, point);
             }
         } catch (CorruptionException e) {
-            damage(e);
+            reportCorruption(e);
         }
         point = within ? point : point.movedTo(Segment.beginOf(at.number()));
     }
 
-    /** Continues at a height, after blocks of which only the hash of the last one is known. */
-    private void pass(long height, Hash previousHash, @Nullable CorruptionException ifTooEarly) {
+    /**
+     * Moves the audit to {@code height}, and reports the skipped blocks. A single skipped block is reported with
+     * {@code previousHash} as its hash, and any other range as missing.
+     *
+     * @param ifTooEarly reported if {@code height} is below the expected height; null to report nothing
+     */
+    private void skipTo(long height, Hash previousHash, @Nullable CorruptionException ifTooEarly) {
         long next = point.blocks();
         if (height < next && ifTooEarly != null) {
-            damage(ifTooEarly);
+            reportCorruption(ifTooEarly);
         }
         if (height == next + 1) {
             findings.block(next, previousHash);
@@ -153,7 +167,7 @@ public final class ChainAudit {
         point = new LedgerPoint(height, point.entries(), previousHash, point.timestamp(), Position.NONE, point.place());
     }
 
-    private void damage(CorruptionException damage) {
-        findings.damage(damage, point.blocks());
+    private void reportCorruption(CorruptionException corruption) {
+        findings.damage(corruption, point.blocks());
     }
 }

@@ -5,15 +5,15 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reader of the segment that is being read. When reading moves to another segment, the previous one is closed.
+ * Keeps one segment open for a sequential scan, and closes it when the scan moves to another segment.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class CurrentSegmentReader implements Closeable {
     private final Opener opener;
     private @Nullable SegmentReader reader;
 
-    /** Opens a segment. */
+    /** Opens the segment with a given number. The caller closes it. */
     interface Opener {
         Segment open(long number) throws IOException;
     }
@@ -23,9 +23,10 @@ final class CurrentSegmentReader implements Closeable {
     }
 
     /**
-     * Returns the reader of a segment, and opens the segment if it is not the current one.
+     * Returns a reader for segment {@code number}. If that is not the current segment, closes the current one and opens
+     * the new one.
      *
-     * @param windowSize size of a new reader's window
+     * @param windowSize the size in bytes of a new reader's buffer
      */
     SegmentReader at(long number, int windowSize) throws IOException {
         SegmentReader current = reader;
@@ -37,7 +38,7 @@ final class CurrentSegmentReader implements Closeable {
         return current;
     }
 
-    /** Leaves the current segment to the caller, who must close it. Null if there is none. */
+    /** Returns the open segment, or null if there is none, and makes the caller responsible for closing it. */
     @Nullable
     Segment detach() {
         SegmentReader current = reader;

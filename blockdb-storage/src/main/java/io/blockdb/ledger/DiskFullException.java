@@ -7,12 +7,15 @@ import java.util.Locale;
 public final class DiskFullException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    /** For the refusal of another process. */
+    /** Creates an exception with a complete message, for example one received from another member. */
     public DiskFullException(String message) {
         super(message);
     }
 
-    /** For a file system with {@code usable} free bytes, if writes are refused below {@code watermark}. */
+    /**
+     * Creates an exception for a write that is rejected because only {@code usable} bytes are free, and writes stop at
+     * {@code watermark} free bytes.
+     */
     public DiskFullException(String directory, long usable, long watermark) {
         super(String.format(
                 Locale.ROOT,
@@ -23,9 +26,10 @@ public final class DiskFullException extends IOException {
     }
 
     /**
-     * For a write that would leave less than {@code reserve} of the {@code usable} free bytes.
+     * Creates an exception for a write that is rejected because it would leave fewer than {@code reserve} of the
+     * {@code usable} bytes free.
      *
-     * @param needed number of bytes that the write takes; 0 or less if they were allocated before
+     * @param needed the number of bytes that the write requires; 0 or less if they are already allocated
      */
     public DiskFullException(String directory, long needed, long usable, long reserve) {
         super(String.format(
@@ -38,8 +42,8 @@ public final class DiskFullException extends IOException {
     }
 
     /**
-     * For a write that failed because the disk was full, although there was enough space before. The part that was
-     * written was removed.
+     * Creates an exception for a write that passed the free space check, but then failed because the disk was full. The
+     * caller has removed the partially written data.
      */
     DiskFullException(String file, long needed, IOException cause) {
         super(

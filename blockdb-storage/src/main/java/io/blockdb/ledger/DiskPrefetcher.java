@@ -4,18 +4,21 @@ import io.blockdb.io.MapPolicy;
 import java.io.IOException;
 
 /**
- * Keeps several reads of a scan in flight when the ledger is larger than the memory. The values of neighbouring keys
- * lie far apart, so each needs a read of its own. This only fills the system's cache; the scan reads and checks each
- * value as usual.
+ * Starts asynchronous read-ahead of a scan's next values when the database is larger than memory. The values of
+ * adjacent keys are far apart in the ledger, so each needs its own disk read. Prefetching only fills the page cache:
+ * the scan still reads and checks each value as usual.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class DiskPrefetcher {
     private final SegmentPool pool;
     private final MapPolicy policy;
 
-    /** How many values in a row the latest scan has read. It is only a guess, so threads may race. */
-    private int lastLength;
+    /**
+     * The number of consecutive values that the most recent scan has read. It is only a heuristic, so races are
+     * harmless.
+     */
+    private int lastScanLength;
 
     DiskPrefetcher(SegmentPool pool, MapPolicy policy) {
         this.pool = pool;
@@ -27,26 +30,29 @@ public final class DiskPrefetcher {
     }
 
     /**
-     * How many values a scan should ask for next. A new scan is expected to be as long as the last one, because
-     * programs read pages of one size. One that goes on doubles its length. So no more is read in vain than scans have
-     * used.
+     * Returns how many values to prefetch for a scan that has read {@code valuesRead} consecutive values. A new scan is
+     * assumed to be as long as the previous one, because applications read pages of a fixed size. A scan that continues
+     * doubles its length, up to the size of one batch. Wasted reads therefore never exceed useful ones.
      */
     public int valuesAhead(long valuesRead) {
-        return (int) Math.min(ValueBatch.VALUES_MAX, valuesRead == 0 ? lastLength : valuesRead);
+        return (int) Math.min(ValueBatch.VALUES_MAX, valuesRead == 0 ? lastScanLength : valuesRead);
     }
 
-    /** Notes how many values in a row a scan has read. */
+    /** Records how many consecutive values a scan has read so far, to predict the length of the next scan. */
     public void scanned(long values) {
         if (values <= ValueBatch.VALUES_MAX) {
-            lastLength = (int) values;
+            lastScanLength = (int) values;
         }
     }
 
-    /** Starts the reads, and does not wait for them. */
-    public void start(ValueLocation[] places, int count) throws IOException {
+    /**
+     * Asks the operating system to read the first {@code count} values into the page cache, and returns without
+     * waiting.
+     */
+    public void start(ValueLocation[] locations, int count) throws IOException {
         for (int i = 0; i < count; i++) {
-            try (Segment segment = pool.acquire(places[i].segment())) {
-                segment.prefetch(places[i]);
+            try (Segment segment = pool.acquire(locations[i].segment())) {
+                segment.prefetch(locations[i]);
             }
         }
     }

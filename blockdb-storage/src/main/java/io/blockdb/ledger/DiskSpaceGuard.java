@@ -8,16 +8,16 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Prevents the ledger from filling the disk. Appends leave a reserve free, and the space that other components will
- * need. The free space is checked only once for many appends. If the ledger has a volume of its own, the other one must
- * have that room too, because it takes the index.
+ * Rejects appends before the ledger fills the disk. Appends must leave a reserve free, plus the space that other
+ * components will need. Each check of the free space grants an allowance, which covers many appends. If the ledger has
+ * its own volume, the data directory's volume must pass the same check, because it holds the index.
  *
- * <p>Threading: the committer only, unless a method says otherwise.
+ * <p>Threading: confined to the committer (the holder of the commit lock), unless a method says otherwise.
  */
 final class DiskSpaceGuard {
     /**
-     * Maximum overhead of an entry in addition to its leaf data and value: the head of a value frame, salt, padding and
-     * offset.
+     * An upper bound in bytes on what an entry takes besides its leaf data and value: the head of its value frame, the
+     * salt, padding and the value's offset.
      */
     private static final int ENTRY_OVERHEAD = 64;
 
@@ -45,21 +45,21 @@ final class DiskSpaceGuard {
     }
 
     /**
-     * Number of bytes that can still be appended if {@code kept} bytes stay free in addition to the reserve; at least
-     * 0.
+     * Returns how many more bytes can be appended while the reserve and {@code kept} further bytes stay free. The
+     * result is never negative.
      *
-     * <p>Threading: any thread.
+     * <p>Threading: thread-safe.
      */
     long writable(long kept) throws IOException {
         return Math.max(0, volumes.fullest().usable() - reserve - kept);
     }
 
-    /** Number of bytes that may be written before the free space is checked again. */
+    /** Returns how many bytes may be written before the free space must be checked again. */
     long allowed() {
         return allowance;
     }
 
-    /** Records that bytes were written. */
+    /** Deducts written bytes from the allowance that the last free space check granted. */
     void take(long bytes) {
         allowance -= bytes;
     }
@@ -70,8 +70,8 @@ final class DiskSpaceGuard {
     }
 
     /**
-     * Whether a write failed because the disk was full. The system's message may be in another language, so this also
-     * checks the free space.
+     * Returns whether a write of {@code needed} bytes failed because the disk was full. The operating system's error
+     * message may be localised, so this also checks the free space.
      */
     static boolean wasFull(FileSystem fileSystem, Path file, long needed, IOException failure) {
         String message = String.valueOf(failure.getMessage());
@@ -86,7 +86,12 @@ final class DiskSpaceGuard {
         }
     }
 
-    /** An upper bound for the size of a block. */
+    /**
+     * Returns an upper bound on the bytes that appending a block with these entries writes, including a seal and a new
+     * segment's header.
+     *
+     * @throws IllegalArgumentException if the entries may not fit into one frame
+     */
     static long upperBound(List<BlockEntry> entries) {
         long content = 0;
         for (BlockEntry entry : entries) {
@@ -104,12 +109,13 @@ final class DiskSpaceGuard {
     }
 
     /**
-     * Checks the free space, and throws if there are less than {@code needed} bytes.
+     * Checks that {@code needed} bytes can be appended without using reserved space, and grants a new allowance.
      *
-     * @param tree bytes that the ledger tree still has to write
+     * @param treeBytes the bytes that the ledger's Merkle tree still has to write, which must also stay free
+     * @throws DiskFullException if too little space is free
      */
-    void check(long needed, long tree) throws IOException {
-        long kept = reserve + keptFree + tree;
+    void check(long needed, long treeBytes) throws IOException {
+        long kept = reserve + keptFree + treeBytes;
         Path fullest = volumes.areTwo() ? volumes.fullest().directory() : directory;
         long usable = fileSystem.usableSpace(fullest, kept + needed);
         long free = usable - kept;

@@ -3,24 +3,27 @@ package io.blockdb.ledger;
 import java.io.IOException;
 
 /**
- * Tells which values were erased. The entries of {@code _erasures} decide that, not the bytes of the values, which may
- * be a mixture of old and new while an erasure runs.
+ * Reports which values have been erased. The entries of {@code _erasures} are authoritative, not the bytes on disk,
+ * which may be partly overwritten while an erasure is in progress.
  *
- * <p>Threading: any thread.
+ * <p>Threading: implementations are thread-safe.
  */
 @FunctionalInterface
 public interface ErasedValues {
-    /** Whether an applied entry of {@code _erasures} erased the value of the entry with this sequence number. */
+    /**
+     * Returns whether an applied entry of {@code _erasures} has erased the value of the entry with this sequence
+     * number.
+     */
     boolean isErased(long sequence) throws IOException;
 
-    /** Whether another process may erase values, so that {@link #isErased} can be behind. */
+    /** Returns whether {@link #isErased} can be stale, because another process may erase values. */
     default boolean mayBeBehind() {
         return false;
     }
 
     /**
-     * As {@link #isErased}, but first looks for new entries if this may be behind. It takes long, so it is called only
-     * for a value whose bytes are gone or damaged.
+     * Returns whether a value is erased, after catching up with another process's erasures if {@link #mayBeBehind} is
+     * true. Catching up is slow, so call this only for a value whose bytes are overwritten or corrupt.
      */
     default boolean isErasedByNow(long sequence) throws IOException {
         return isErased(sequence);

@@ -11,27 +11,36 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the frame of a block in a reusable buffer.
+ * Encodes a block as a frame ({@link FrameFormat}) in a reusable buffer.
  *
- * <p>Threading: the committer only.
+ * <p>Threading: confined to the committer (the holder of the commit lock).
  */
 final class FrameEncoder {
-    /** Holds at least the head of a frame and the block header, for which the buffer must not have to grow. */
+    /**
+     * The initial size of each buffer. It must cover the frame head and the block header, because {@link #encode} takes
+     * the buffer's array before it reserves space for them.
+     */
     private static final int INITIAL_BYTES = 4 << 10;
 
-    /** Between appends, a larger buffer is only weakly referenced, so that an idle database does not keep it. */
+    /**
+     * The largest buffer, in bytes, that is kept between appends. A larger one is only weakly referenced, so that an
+     * idle database does not retain it.
+     */
     private static final int KEPT_MAX = 128 << 10;
 
     private final int inlineValueLimit;
     private ByteWriter frame = new ByteWriter(INITIAL_BYTES);
-    private ByteWriter small = new ByteWriter(INITIAL_BYTES);
+    private ByteWriter smallValues = new ByteWriter(INITIAL_BYTES);
 
-    /** The buffers that {@link #release} gave up, for reuse until the next garbage collection. Otherwise null. */
+    /**
+     * The oversized buffers that {@link #release} has dropped, which can be reused until the next garbage collection.
+     * Null if there are none.
+     */
     private @Nullable WeakReference<ByteWriter[]> released;
 
     private int[] valueOffsets = new int[64];
 
-    /** Fields for the head of the last encoded frame. */
+    /** The height of the last encoded block. {@link #placed} writes this and the following fields to the frame head. */
     private long height;
 
     private int bodyCrc;
@@ -46,11 +55,11 @@ final class FrameEncoder {
     }
 
     /**
-     * Builds the frame of one block without its head. This part does not depend on the frame's location.
+     * Encodes a block's frame except for the head, which depends on the frame's location and is added by
+     * {@link #placed}.
      *
-     * @param header the block header
-     * @param prepared matches the entries, or is null
-     * @return the length of the frame
+     * @param prepared the precomputed parts of exactly these entries, or null
+     * @return the length of the whole frame in bytes
      */
     int encode(BlockHeader header, List<BlockEntry> entries, @Nullable PreparedBlock prepared) {
         reset(entries.size());
@@ -75,14 +84,14 @@ final class FrameEncoder {
             smallRawLength = prepared.smallRawLength;
             frame.bytes(prepared.smallStored);
         } else {
-            smallRawLength = putSmallValues(entries, inlineValueLimit, small, frame);
+            smallRawLength = putSmallValues(entries, inlineValueLimit, smallValues, frame);
         }
         int bodyEnd = frame.size();
         frame.zeros(SegmentFormat.padded(bodyEnd) - bodyEnd);
         int valueArea = frame.size();
-        try (ParallelPrecompute<byte[]> ahead =
+        try (ParallelPrecompute<byte[]> precomputed =
                 ParallelPrecompute.start(entries.size(), framedBytes, i -> valueFrame(entries.get(i)))) {
-            putValueFrames(entries, table, ahead);
+            putValueFrames(entries, table, precomputed);
         }
         height = header.height();
         bodyCrc = SegmentFormat.crc(frame.array(), FrameFormat.HEAD_LENGTH, bodyEnd - FrameFormat.HEAD_LENGTH);
@@ -94,9 +103,10 @@ final class FrameEncoder {
     }
 
     /**
-     * Adds the head to the last encoded frame, for its location in the segment.
+     * Completes the last encoded frame by writing its head, given the segment's nonce and the frame's offset in that
+     * segment.
      *
-     * @return the frame, in the encoder's buffer, valid until the next call
+     * @return the frame in the encoder's buffer, valid until the next call
      */
     ByteWriter placed(long nonce, long offset, long durableBlocks, Position position) {
         FrameFormat.Head head = new FrameFormat.Head(
@@ -118,9 +128,9 @@ final class FrameEncoder {
     }
 
     /**
-     * Builds the short frame of a block, for the end of a segment.
+     * Encodes a block as a short frame ({@link ShortFrameFormat}) that is to be appended to {@code segment}.
      *
-     * @return the frame, in the encoder's buffer, valid until the next call; null if the block needs a full frame
+     * @return the frame in the encoder's buffer, valid until the next call; null if the block needs a full frame
      */
     @Nullable
     ByteWriter encodeShort(SegmentWriter segment, BlockHeader header, List<BlockEntry> entries, long durableBlocks) {
@@ -136,17 +146,20 @@ final class FrameEncoder {
         return frame;
     }
 
-    /** Offset in the frame of the value of entry {@code index} of the last encoded block; 0 if it is a small value. */
+    /**
+     * Returns where the value frame of entry {@code index} begins in the last encoded frame, or 0 if the value is
+     * stored inline.
+     */
     int valueOffset(int index) {
         return valueOffsets[index];
     }
 
-    /** Ends the use of the last frame. {@link #valueOffset} stays valid. */
+    /** Drops oversized buffers once the last encoded frame has been written. {@link #valueOffset} stays valid. */
     void release() {
-        if (frame.array().length > KEPT_MAX || small.array().length > KEPT_MAX) {
-            released = new WeakReference<>(new ByteWriter[] {frame, small});
+        if (frame.array().length > KEPT_MAX || smallValues.array().length > KEPT_MAX) {
+            released = new WeakReference<>(new ByteWriter[] {frame, smallValues});
             frame = new ByteWriter(INITIAL_BYTES);
-            small = new ByteWriter(INITIAL_BYTES);
+            smallValues = new ByteWriter(INITIAL_BYTES);
         }
     }
 
@@ -156,20 +169,21 @@ final class FrameEncoder {
             released = null;
             if (reused != null) {
                 frame = reused[0];
-                small = reused[1];
+                smallValues = reused[1];
             }
         }
         frame.clear();
-        small.clear();
+        smallValues.clear();
         if (valueOffsets.length < entries) {
             valueOffsets = new int[Math.max(entries, 2 * valueOffsets.length)];
         }
     }
 
     /**
-     * Appends the small values, compressed if that shortens them enough, and returns their raw length.
+     * Appends the concatenated inline values to {@code out}, compressed with LZ4 if that saves enough, and returns
+     * their uncompressed length.
      *
-     * @param raw an empty buffer
+     * @param raw an empty scratch buffer
      */
     static int putSmallValues(List<BlockEntry> entries, int inlineValueLimit, ByteWriter raw, ByteWriter out) {
         for (BlockEntry entry : entries) {
@@ -186,7 +200,7 @@ final class FrameEncoder {
         return raw.size();
     }
 
-    private void putValueFrames(List<BlockEntry> entries, int table, @Nullable ParallelPrecompute<byte[]> ahead) {
+    private void putValueFrames(List<BlockEntry> entries, int table, @Nullable ParallelPrecompute<byte[]> precomputed) {
         int next = table;
         for (int i = 0; i < entries.size(); i++) {
             BlockEntry entry = entries.get(i);
@@ -198,23 +212,23 @@ final class FrameEncoder {
             valueOffsets[i] = at;
             frame.setI32(next, at);
             next += 4;
-            byte[] made = ahead == null ? null : ahead.made(i);
-            if (made == null) {
+            byte[] encoded = precomputed == null ? null : precomputed.made(i);
+            if (encoded == null) {
                 putValueFrame(entry, at);
             } else {
-                frame.bytes(made);
+                frame.bytes(encoded);
             }
         }
     }
 
-    /** The frame of a value that is present and gets one, otherwise null. Any thread may call this. */
+    /** Encodes an entry's value frame in a new array. Returns null if the value is inline or erased. Thread-safe. */
     private byte @Nullable [] valueFrame(BlockEntry entry) {
         StoredValue value = entry.value();
         if (!entry.isFramed(inlineValueLimit) || value.isErased()) {
             return null;
         }
-        byte[] room = new byte[ValueFrameFormat.encodeBound(entry.valueLength(), entry.saltLength())];
-        return Arrays.copyOf(room, ValueFrameFormat.encode(value.value(), value.salt(), room, 0));
+        byte[] buffer = new byte[ValueFrameFormat.encodeBound(entry.valueLength(), entry.saltLength())];
+        return Arrays.copyOf(buffer, ValueFrameFormat.encode(value.value(), value.salt(), buffer, 0));
     }
 
     private void putValueFrame(BlockEntry entry, int at) {

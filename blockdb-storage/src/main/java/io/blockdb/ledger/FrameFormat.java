@@ -9,8 +9,8 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * The frame of a block: the form in which a segment stores a block, at a multiple of 8 bytes. Frames cannot be rebuilt
- * from other data, and are never rewritten except to erase values.
+ * The format of a <i>frame</i>, the record in which a segment stores one block. Each frame begins at a multiple of 8
+ * bytes. Frames cannot be rebuilt from other data, and never change except to erase values.
  *
  * <pre>
  * head, 104 bytes
@@ -41,22 +41,22 @@ import java.nio.ByteOrder;
  * </pre>
  *
  * <p>A value gets its own frame if its entry has a salt (so that it can be erased) or if it is longer than
- * inline_value_limit. All others are small values.
+ * inline_value_limit. All others are <i>small values</i>, which are stored inline in the body.
  *
- * <p>Checksums: one covers the head except its magic, which is compared. One covers the body, from the block header to
- * the end of the stored small values. Each value frame has its own. Padding has no checksum and must be zero. No byte
- * has two checksums. The hashes of LEDGER.md cover the leaf data and the raw values, never compressed bytes.
+ * <p>Checksums: one covers the head except its magic, which is compared. Another covers the body, from the block header
+ * to the end of the stored small values. Each value frame has its own. Padding has no checksum and must be zero. No
+ * byte has two checksums. The hashes of LEDGER.md cover the leaf data and the raw values, never compressed bytes.
  *
  * <p>Torn writes: a frame is written with one positional write, and any part of it may be missing after a crash. A
- * reader that finds a bad frame searches for later frame heads ({@link FrameHeadSearch}).
+ * reader that finds an invalid frame searches for later frame heads ({@link FrameHeadSearch}).
  *
  * <p>Later versions must keep the length of the head, its magic, checksum, nonce and offset, and the position of the
- * version, so that a reader can distinguish a newer frame from a damaged one.
+ * version, so that a reader can distinguish a newer frame from a corrupt one.
  *
- * <p>History: version 1, BlockDB 0.1.
+ * <p>Versions: all releases from BlockDB 0.1 on write version 1.
  */
 final class FrameFormat {
-    /** Stored on disk, never change. */
+    /** The first four bytes of a full frame, "BDBF". Part of the file format, so it must never change. */
     static final int MAGIC = 0x42444246;
 
     static final int VERSION = 1;
@@ -64,13 +64,16 @@ final class FrameFormat {
     static final int FLAG_LZ4 = 1;
 
     /**
-     * The longest frame that a reader accepts. A block has at most 16 MiB, or one batch of 10,000 operations with 8 MiB
-     * of keys and values, plus system entries. The limit leaves room for that, and bounds the memory that a damaged
-     * length can request.
+     * The maximum length in bytes of a frame that a reader accepts. A block has at most 16 MiB, or one batch of 10,000
+     * operations with 8 MiB of keys and values, plus system entries. The limit allows for that, and bounds the
+     * allocation that a corrupt length can cause.
      */
     static final int LENGTH_MAX = 64 << 20;
 
-    /** Maximum length of a frame's content after the block header. The rest has less than 512 bytes. */
+    /**
+     * The maximum length in bytes of a frame's content after the block header. The frame head, block header and padding
+     * together take less than 512 bytes.
+     */
     static final int CONTENT_LENGTH_MAX = LENGTH_MAX - 512;
 
     private static final VarHandle SHORT = MethodHandles.byteArrayViewVarHandle(short[].class, ByteOrder.BIG_ENDIAN);
@@ -80,10 +83,10 @@ final class FrameFormat {
     private FrameFormat() {}
 
     /**
-     * The fields of a frame head.
+     * The decoded fields of a frame head.
      *
-     * @param shortLength length of the {@link ShortFrameFormat short frame} in which the block is stored; 0 if it is
-     *     not
+     * @param shortLength the stored length in bytes if the block is stored as a {@link ShortFrameFormat short frame}; 0
+     *     for a full frame
      */
     record Head(
             long offset,
@@ -104,17 +107,20 @@ final class FrameFormat {
             return shortLength > 0;
         }
 
-        /** Length of the body without its padding. */
+        /**
+         * Returns the length in bytes of the frame's body, from the block header to the end of the inline values,
+         * without padding.
+         */
         int bodyLength() {
             return BlockHeader.LENGTH + 4 * valueCount + leafLength + smallStoredLength;
         }
 
-        /** Where the value frames begin, from the start of the frame. */
+        /** Returns the offset of the first value frame, relative to the start of the block's frame. */
         int valueAreaStart() {
             return SegmentFormat.padded(HEAD_LENGTH + bodyLength());
         }
 
-        /** Length of the frame in its segment: a multiple of 8. */
+        /** Returns the number of bytes that the frame takes in its segment, which is a multiple of 8. */
         int frameLength() {
             return isShort() ? shortLength : valueAreaStart() + valueAreaLength;
         }
@@ -125,7 +131,10 @@ final class FrameFormat {
         encodeHead(head, head.bodyCrc, nonce, target, at);
     }
 
-    /** Writes a head that does not know the checksum of its body. */
+    /**
+     * Writes the head to {@code target} at {@code at}, using {@code bodyCrc} instead of the body checksum in
+     * {@code head}. A head parsed from a short frame lacks that checksum.
+     */
     static void encodeHead(Head head, int bodyCrc, long nonce, byte[] target, int at) {
         INT.set(target, at, MAGIC);
         LONG.set(target, at + 8, nonce);
@@ -146,8 +155,9 @@ final class FrameFormat {
     }
 
     /**
-     * Length of the frame whose head is at {@code at}, or -1 if {@link #parseHead} would reject the head. Creates no
-     * object, for walks over many frames.
+     * Returns the length of the frame whose head is at {@code at}, or -1 if the head is corrupt, belongs elsewhere or
+     * has another version. Unlike {@link #parseHead}, it builds no {@link Head}, which speeds up scans over many
+     * frames.
      */
     static int frameLength(byte[] bytes, int at, long nonce, long offset) {
         if (!isHead(bytes, at, nonce, offset) || ((int) INT.get(bytes, at + 76) & ~FLAG_LZ4) != VERSION << 16) {
@@ -166,8 +176,8 @@ final class FrameFormat {
     }
 
     /**
-     * Whether the 104 bytes at {@code at} are an undamaged head with this nonce and offset. Other fields are not
-     * checked.
+     * Returns whether the 104 bytes at {@code at} are a frame head with a valid checksum and this nonce and offset.
+     * Other fields are not checked.
      */
     static boolean isHead(byte[] bytes, int at, long nonce, long offset) {
         return (int) INT.get(bytes, at) == MAGIC
@@ -175,7 +185,10 @@ final class FrameFormat {
                 && isHeadOfAnySegment(bytes, at, offset);
     }
 
-    /** Like {@link #isHead}, but with any nonce. */
+    /**
+     * Returns whether the 104 bytes at {@code at} are a frame head with a valid checksum and this offset, regardless of
+     * its nonce.
+     */
     static boolean isHeadOfAnySegment(byte[] bytes, int at, long offset) {
         return (int) INT.get(bytes, at) == MAGIC
                 && (long) LONG.get(bytes, at + 16) == offset
@@ -183,10 +196,10 @@ final class FrameFormat {
     }
 
     /**
-     * Parses the head at {@code at}, which was read from {@code offset} of the segment.
+     * Parses the frame head at {@code at}, which was read from {@code offset} of the segment.
      *
-     * @throws CorruptionException if its bytes are damaged or belong elsewhere
-     * @throws UnsupportedFormatException if it is undamaged but has a newer version
+     * @throws CorruptionException if the head is corrupt, or belongs to another segment or offset
+     * @throws UnsupportedFormatException if the head is intact but has a newer version
      */
     static Head parseHead(String file, byte[] bytes, int at, long nonce, long offset)
             throws CorruptionException, UnsupportedFormatException {

@@ -4,14 +4,17 @@ import io.blockdb.io.RandomAccessBytes;
 import java.io.IOException;
 
 /**
- * Searches a segment for frame heads, for example to continue after damage. Frames begin at multiples of 8 bytes. A
- * head is accepted if it is undamaged and contains the segment's nonce and its own offset, which no stored value can
- * imitate. Its other fields are not checked.
+ * Scans a segment for frame heads, for example to resynchronise after corruption. Frames begin at multiples of 8 bytes.
+ * A head matches if its checksum is valid and it contains its own offset and the segment's secret nonce, which no
+ * stored value can imitate. Its other fields are not checked.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 final class FrameHeadSearch {
-    /** The most bytes that are needed to recognize a head. A short frame has one checksum for all its bytes. */
+    /**
+     * The maximum number of bytes needed to recognise a frame head. This is the length of the longest short frame,
+     * whose only checksum covers the whole frame.
+     */
     static final int PROBE_LENGTH = ShortFrameFormat.LENGTH_MAX;
 
     private static final int WINDOW = 1 << 20;
@@ -24,7 +27,7 @@ final class FrameHeadSearch {
     private boolean atEnd;
     private long next;
 
-    /** Decides whether there is a match at an index of the window. */
+    /** Tests whether the bytes at one index of the read buffer are a head or seal that the search is looking for. */
     private interface Probe {
         boolean matches(byte[] bytes, int at, int available, long offset);
     }
@@ -37,16 +40,16 @@ final class FrameHeadSearch {
     }
 
     /**
-     * Searches for frame heads.
+     * Starts a search for the frame heads of the segment with this nonce.
      *
-     * @param from where to start, a multiple of 8
+     * @param from the offset at which to start, a multiple of 8
      */
     static FrameHeadSearch frames(RandomAccessBytes segment, long nonce, long from) {
         return new FrameHeadSearch(
                 segment, from, (bytes, at, available, offset) -> isHead(bytes, at, available, nonce, offset));
     }
 
-    /** Like {@link #frames}, but also finds the seal of the segment. */
+    /** Starts a search for the frame heads and the seal of the segment with this nonce, at offset {@code from}. */
     static FrameHeadSearch framesAndSeal(RandomAccessBytes segment, long nonce, long from) {
         return new FrameHeadSearch(
                 segment,
@@ -55,7 +58,10 @@ final class FrameHeadSearch {
                         || (available >= SegmentFormat.SEAL_LENGTH && SegmentFormat.isSeal(bytes, at, nonce, offset)));
     }
 
-    /** Like {@link #frames}, for a segment whose nonce is unknown because its header is damaged. */
+    /**
+     * Starts a search for frame heads with any nonce, for a segment whose nonce is unknown because its header is
+     * corrupt.
+     */
     static FrameHeadSearch framesOfAnySegment(RandomAccessBytes segment, long from) {
         return new FrameHeadSearch(
                 segment,
@@ -65,7 +71,10 @@ final class FrameHeadSearch {
                                 || ShortFrameFormat.isFrameOfAnySegment(bytes, at, available, offset));
     }
 
-    /** Whether the {@code available} bytes at {@code at} begin with an undamaged head of a full or short frame. */
+    /**
+     * Returns whether the {@code available} bytes at {@code at} begin with an intact head of a full or short frame that
+     * has this nonce and offset.
+     */
     static boolean isHead(byte[] bytes, int at, int available, long nonce, long offset) {
         return (available >= FrameFormat.HEAD_LENGTH && FrameFormat.isHead(bytes, at, nonce, offset))
                 || ShortFrameFormat.isFrame(bytes, at, available, nonce, offset);

@@ -22,66 +22,94 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The frame indexes of a ledger's segments. That of the last segment stays in memory, and the others are cached. One
- * that is not in memory is read from its file, or begins empty and fills as the segment is walked.
+ * Loads, caches and stores the sparse indexes ({@link FrameIndex}) that locate blocks within a ledger's segments. The
+ * last segment's index stays in memory, and the others are cached. On a cache miss, an index is loaded from its file,
+ * or starts empty and is filled as the segment is read.
  *
- * <p>A file only says where a search starts. The frame there must pass its checksum, and must have the segment's nonce
- * and the height and sequence that the file names. Otherwise the index is discarded, and the search starts at the first
- * frame. So a wrong file costs time, and changes no answer. A packed segment has a table of its own, and needs no
- * index.
+ * <p>An index file is only a hint of where to start a search. The frame at that offset must pass its checksum, and must
+ * have the segment's nonce and the height and sequence that the file states. Otherwise the index is discarded, and the
+ * search starts at the first frame. So a wrong file costs time, but changes no result. A compressed segment has its own
+ * chunk table, and needs no index.
  *
- * <p>Only {@link #storeSome} and {@link #storeKnown} change files. A reader never calls them.
+ * <p>Only {@link #storeSome} and {@link #storeKnown} modify files. A read-only database never calls them.
  *
- * <p>Threading: any thread, but one at a time stores. An index that is in memory is used without a lock.
+ * <p>Threading: thread-safe, but only one thread at a time may store indexes. Using an index that is in memory takes no
+ * lock.
  */
 public final class FrameIndexes {
     private static final Logger LOG = LoggerFactory.getLogger(FrameIndexes.class);
 
-    /** A walk over this many intervals is as quick as reading a file, so nothing is stored for less. */
+    /**
+     * The minimum number of index entries that is worth writing to a file. Scanning this many index intervals of a
+     * segment is as fast as reading the file.
+     */
     private static final int FRAMES_MIN = 8;
 
-    /** While the last segment grows, its file is written again after this many new frames: 16 MiB or more. */
+    /**
+     * The number of new index entries after which the last segment's index file is rewritten. They cover at least 16
+     * MiB of the segment.
+     */
     private static final int FRAMES_BETWEEN_WRITES = 256;
 
-    /** Frames that are further apart may have others between them that the index lacks. */
+    /**
+     * The largest distance in bytes between adjacent index entries that is not treated as a gap, which must be filled
+     * before the index is stored.
+     */
     private static final int GAP_MAX = 4 * FrameIndex.INTERVAL;
 
     private final FileSystem fileSystem;
     private final Path directory;
     private final SegmentPool pool;
 
-    /** By the number of the segment. */
+    /** The cached indexes of sealed segments, by segment number. */
     private final Cache<Long, Cached> cache;
 
     /** The index of the last segment, which is never evicted; null until it is first used. */
-    private volatile @Nullable Cached ofLast;
+    private volatile @Nullable Cached lastSegmentIndex;
 
-    /** The index whose gaps are being filled, or null. After an eviction, that work would begin again. */
+    /**
+     * The index whose gaps are being filled, or null. It is pinned here because an eviction would restart that work.
+     */
     private volatile @Nullable Cached beingCompleted;
 
-    /** The sealed segments whose files are missing or wrong, and {@link FrameIndexFile#LAST} if that file is wrong. */
+    /**
+     * The numbers of the sealed segments whose index files are missing or wrong. Also contains
+     * {@link FrameIndexFile#LAST} if that file is wrong.
+     */
     private final NavigableSet<Long> unstored = new ConcurrentSkipListSet<>();
 
-    /** Whether {@link #unstored} has the segments that had no file at the open. Used by the thread that stores. */
+    /**
+     * Whether the index directory has been listed, to add the segments without an index file to {@link #unstored}.
+     * Confined to the thread that stores indexes.
+     */
     private boolean listed;
 
-    /** The offset in the last segment from which a frame is worth adding to its index. Used by the committer. */
+    /**
+     * The offset in the last segment from which the next appended frame is added to the index. Confined to the
+     * committer.
+     */
     private long nextIndexed;
 
     private static final class Cached {
         final long segment;
         final FrameIndex index;
 
-        /** The file that its first frames came from, as in {@link #unstored}; null if all came from the segment. */
+        /**
+         * The index file from which this index was loaded: a segment number or {@link FrameIndexFile#LAST}. Null if all
+         * entries come from the segment itself, and so need no validation.
+         */
         final @Nullable Long source;
 
-        /** The bytes that the cache is charged for it. An index that outgrows them is put again. */
+        /**
+         * The number of bytes charged to the cache for this index. An index that outgrows them is inserted again with a
+         * higher charge.
+         */
         volatile long charged;
 
-        /** Whether the index is known to have no gaps. Appends keep it so. */
+        /** Whether the index is known to have no gaps. Appending to the segment creates none. */
         volatile boolean complete;
 
-        /** How many of its frames a file has. */
+        /** The number of this index's entries that its index file already contains. */
         volatile int storedFrames;
 
         Cached(long segment, List<Start> frames, @Nullable Long source) {
@@ -92,7 +120,11 @@ public final class FrameIndexes {
         }
     }
 
-    /** @param cachedMax the most indexes in memory, including that of the last segment; at least 2 */
+    /**
+     * Creates an empty cache of frame indexes for the segments in {@code directory}.
+     *
+     * @param cachedMax the maximum number of indexes in memory, including the last segment's; at least 2
+     */
     FrameIndexes(FileSystem fileSystem, Path directory, SegmentPool pool, int cachedMax) {
         this.fileSystem = fileSystem;
         this.directory = directory;
@@ -103,8 +135,9 @@ public final class FrameIndexes {
     // ---- Reading
 
     /**
-     * The index of the reader's segment, for {@link SegmentReader#find} with the same height and sequence. The frame at
-     * which that search starts is known to be right.
+     * Returns the frame index to pass to {@link SegmentReader#find} with the same height and sequence, one of which is
+     * {@link Long#MAX_VALUE}. If the index was loaded from a file, first validates the frame at which that search
+     * starts, and discards the index if the frame is wrong.
      */
     FrameIndex checked(SegmentReader reader, long height, long sequence) throws IOException {
         SegmentFile file = reader.segment().file();
@@ -132,7 +165,7 @@ public final class FrameIndexes {
         return empty.index;
     }
 
-    /** Adds a block that was read from a segment. */
+    /** Adds a block that was just read at {@code offset} to its segment's index, unless an indexed frame is nearby. */
     void note(Segment segment, BlockHeader block, long offset) {
         cached(segment.header()).index.note(block.height(), block.firstSequence(), offset);
     }
@@ -149,7 +182,7 @@ public final class FrameIndexes {
     }
 
     private @Nullable Cached inMemory(long number) {
-        Cached last = ofLast;
+        Cached last = lastSegmentIndex;
         if (last != null && last.segment == number) {
             return last;
         }
@@ -174,7 +207,10 @@ public final class FrameIndexes {
         return new Cached(header.fileNumber(), List.of(header.firstFrame()), null);
     }
 
-    /** Returns the index that counts: another thread may have added one for the same segment. */
+    /**
+     * Adds an index to the cache and returns it. If another thread has already added one for the same segment, returns
+     * that index instead.
+     */
     private synchronized Cached add(Cached fresh) {
         Cached known = inMemory(fresh.segment);
         if (known != null) {
@@ -194,15 +230,15 @@ public final class FrameIndexes {
     }
 
     private synchronized void keep(Cached kept) {
-        // An index grows as its segment is read. The margin lets it grow a while before it is put again.
+        // An index grows as its segment is read. Charging 25% extra avoids reinserting it after every new entry.
         kept.charged = kept.index.memoryBytes() * 5 / 4;
-        Cached before = ofLast;
+        Cached before = lastSegmentIndex;
         boolean replacesLast = before != null && before.segment == kept.segment;
         if (kept.segment < pool.last() && !replacesLast) {
             cache.put(kept.segment, kept, kept.charged);
             return;
         }
-        ofLast = kept;
+        lastSegmentIndex = kept;
         if (before != null && !replacesLast) {
             cache.put(before.segment, before, before.charged);
         }
@@ -210,7 +246,10 @@ public final class FrameIndexes {
 
     // ---- Appending
 
-    /** Takes a new last segment. Only the committer calls it. */
+    /**
+     * Creates the index of a newly created last segment, and queues the previous segment's index for storing. Only the
+     * committer calls this.
+     */
     void begun(SegmentFormat.Header header) {
         Cached empty = new Cached(header.fileNumber(), List.of(header.firstFrame()), null);
         empty.complete = true;
@@ -221,7 +260,10 @@ public final class FrameIndexes {
         }
     }
 
-    /** Takes a block of the last segment. Only the committer calls it. */
+    /**
+     * Adds a newly appended block to the last segment's index, unless an indexed frame is nearby. Only the committer
+     * calls this.
+     */
     void appended(SegmentFormat.Header segment, BlockHeader block, BlockPlace place) {
         if (place.offset() >= nextIndexed) {
             cached(segment).index.note(block.height(), block.firstSequence(), place.offset());
@@ -232,12 +274,14 @@ public final class FrameIndexes {
     // ---- Storing
 
     /**
-     * Writes the files that are missing or wrong, the newest first. Ends after one sealed segment that had to be read.
+     * Writes the index files that are missing or wrong, newest first. Returns after the first sealed segment that had
+     * to be read to complete its index, so that the caller can pace the work.
      *
-     * @param syncedBlocks no file names a later block, because a crash may put another one in its place
-     * @param reserve number of bytes to keep free
-     * @return the length of that segment's file; 0 if nothing is left to do
-     * @throws DiskFullException if a file is due, and no more than the reserve is free
+     * @param syncedBlocks the number of synced blocks. Later blocks are left out, because after a crash other blocks
+     *     may take their offsets
+     * @param reserve the number of bytes to keep free
+     * @return the file length in bytes of the segment that was read, or 0 if no work remains
+     * @throws DiskFullException if a file must be written, but no more than the reserve is free
      */
     public long storeSome(long syncedBlocks, long reserve) throws IOException {
         long last = pool.last();
@@ -258,7 +302,10 @@ public final class FrameIndexes {
         return 0;
     }
 
-    /** Like {@link #storeSome}, for a close: writes what the memory has, and reads no frame. */
+    /**
+     * Writes the pending index files whose content is already in memory, without reading any frame. Called when the
+     * database closes. The parameters are those of {@link #storeSome}.
+     */
     public void storeKnown(long syncedBlocks, long reserve) throws IOException {
         for (long number : unstored.headSet(pool.last())) {
             if (isComplete(number)) {
@@ -273,12 +320,15 @@ public final class FrameIndexes {
         return cached != null && cached.complete;
     }
 
-    /** Number of files that are known to be missing or wrong. */
+    /** Returns the number of index files that are known to be missing or wrong. */
     public long unstored() {
         return unstored.size();
     }
 
-    /** Returns the length of the segment's file, or 0 if it is too short to get an index. */
+    /**
+     * Writes the index file of a sealed segment. Returns the length of the segment file in bytes, or 0 if the segment
+     * is too short to need an index.
+     */
     private long storeSealed(long number, long reserve) throws IOException {
         long size = fileSystem.size(directory.resolve(SegmentFormat.fileName(number)));
         if (size < FRAMES_MIN * FrameIndex.INTERVAL) {
@@ -286,20 +336,25 @@ public final class FrameIndexes {
             unstored.remove(number);
             return 0;
         }
-        checkRoom(reserve);
+        checkFreeSpace(reserve);
         try {
             SegmentFormat.Header header = pool.header(number);
             long end = pool.header(number + 1).firstHeight();
             write(number, header, completed(header, end).index.below(end));
         } catch (CorruptionException e) {
-            // Another attempt would fail too. A file that exists stays, because the damage may be all that is wrong.
+            // A retry would fail too. An existing index file is kept, because only the segment may be wrong.
             LOG.warn("a damaged segment gets no frame index. Run 'verify': {}", e.getMessage());
         }
         unstored.remove(number);
         return size;
     }
 
-    /** @param inBackground whether gaps are filled, and the file waits for more new frames */
+    /**
+     * Writes the index file of the last segment, if the index has enough new entries.
+     *
+     * @param inBackground true to fill the index's gaps first and to require more new entries; false when the database
+     *     closes
+     */
     private void storeLast(long syncedBlocks, long reserve, boolean inBackground) throws IOException {
         if (unstored.contains(FrameIndexFile.LAST)) {
             file(FrameIndexFile.LAST).delete();
@@ -315,18 +370,21 @@ public final class FrameIndexes {
             cached = inBackground ? completed(header, syncedBlocks) : cached(header);
         } catch (CorruptionException e) {
             LOG.warn("the last segment is damaged, so its frame index has gaps. Run 'verify': {}", e.getMessage());
-            cached(header).complete = true; // Another attempt would fail too.
+            cached(header).complete = true; // Prevents a retry, which would fail too.
             return;
         }
         List<Start> frames = cached.index.below(syncedBlocks);
         if (frames.size() - cached.storedFrames >= (inBackground ? FRAMES_BETWEEN_WRITES : FRAMES_MIN)) {
-            checkRoom(reserve);
+            checkFreeSpace(reserve);
             write(FrameIndexFile.LAST, header, frames);
             cached.storedFrames = frames.size();
         }
     }
 
-    /** The index of a segment without gaps below a height. Reads past the system's cache, which has better uses. */
+    /**
+     * Returns a segment's index after filling its gaps below height {@code end}. Bypasses the page cache, so as not to
+     * evict more useful data.
+     */
     private Cached completed(SegmentFormat.Header header, long end) throws IOException {
         Cached cached = cached(header);
         while (!cached.complete) {
@@ -342,14 +400,17 @@ public final class FrameIndexes {
         return cached;
     }
 
-    /** Returns false if the index was discarded on the way. */
+    /**
+     * Scans the frames between index entries that are too far apart, up to height {@code end}, to add entries for them.
+     * Returns false if the index turned out to be wrong and was discarded.
+     */
     private boolean fillGaps(SegmentReader reader, FrameIndex index, long end) throws IOException {
         List<Start> frames = index.below(end);
         for (int i = 0; i < frames.size(); i++) {
             Start from = frames.get(i);
             Start next = i + 1 < frames.size() ? frames.get(i + 1) : new Start(end, 0, Long.MAX_VALUE);
             if (next.offset() - from.offset() > GAP_MAX && next.height() - from.height() > 1) {
-                // The walk includes the next frame, so one that a wrong file names is found before it is relied on.
+                // Also validate the entry after the gap, because a wrong index file may have supplied it.
                 long through = Math.min(next.height(), end - 1);
                 if (checked(reader, through, Long.MAX_VALUE) != index
                         || checked(reader, next.height() - 1, Long.MAX_VALUE) != index) {
@@ -361,7 +422,7 @@ public final class FrameIndexes {
         return true;
     }
 
-    private void checkRoom(long reserve) throws IOException {
+    private void checkFreeSpace(long reserve) throws IOException {
         Path index = directory.resolveSibling("index");
         long usable = fileSystem.usableSpace(index);
         if (usable <= reserve) {

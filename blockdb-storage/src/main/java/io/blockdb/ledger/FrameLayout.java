@@ -9,18 +9,19 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the entries and values of a block lie in its frame. Finding that out checks the frame's structure, but no hash.
+ * The offsets of a block's entries and values within its frame. Computing them validates the frame's structure, but no
+ * hash.
  *
- * @param leafOffsets of the entries' leaf data in the frame, and the end of the last
- * @param valueOffsets of the entries' values: in the frame if the value has its own frame, otherwise in the small
- *     values
- * @param smallOffset of the small values in the frame
+ * @param leafOffsets the offset of each entry's leaf data in the frame, followed by the end of the last entry's
+ * @param valueOffsets the offset of each entry's value: within the frame if the value has its own frame, and otherwise
+ *     within the uncompressed inline values
+ * @param smallOffset the offset of the stored inline values in the frame
  */
 record FrameLayout(int[] leafOffsets, int[] valueOffsets, int smallOffset) {
     /** Offset of an entry's flags in its leaf data (LEDGER.md, section Entry). */
     static final int FLAGS_OFFSET = 3;
 
-    /** Checks the checksum of a complete frame, and reads its block header. */
+    /** Verifies the checksum and padding of a frame's body, and parses the block header. */
     static BlockHeader header(String file, FrameFormat.Head head, byte[] frame) throws IOException {
         SegmentFormat.check(
                 file,
@@ -43,16 +44,19 @@ record FrameLayout(int[] leafOffsets, int[] valueOffsets, int smallOffset) {
         return header;
     }
 
-    /** Finds the entries of a frame whose checksums and block header were checked. */
+    /** Locates the entries and values in a frame whose checksums and block header are already checked. */
     static FrameLayout of(String file, FrameFormat.Head head, byte[] frame, BlockHeader header) throws IOException {
         int table = FrameFormat.HEAD_LENGTH + BlockHeader.LENGTH;
         int leaves = table + 4 * head.valueCount();
         int[] leafOffsets = walkLeaves(file, head, frame, leaves, header.entryCount());
         return new FrameLayout(
-                leafOffsets, placeValues(file, head, frame, table, leafOffsets), leaves + head.leafLength());
+                leafOffsets, locateValues(file, head, frame, table, leafOffsets), leaves + head.leafLength());
     }
 
-    /** The exception for data with a correct checksum that violates a rule: it has a newer version, or is wrong. */
+    /**
+     * Creates the exception for data that has a valid checksum but cannot be parsed: {@link UnsupportedFormatException}
+     * if it has a newer version, and otherwise {@link CorruptionException}.
+     */
     private static IOException malformed(String file, FrameFormat.Head head, String what, MalformedException cause) {
         return cause.isTooNew()
                 ? new UnsupportedFormatException(file + " @" + head.offset() + ": " + what + ": " + cause.getMessage())
@@ -86,7 +90,7 @@ record FrameLayout(int[] leafOffsets, int[] valueOffsets, int smallOffset) {
         return offsets;
     }
 
-    private static int[] placeValues(String file, FrameFormat.Head head, byte[] frame, int table, int[] leafOffsets)
+    private static int[] locateValues(String file, FrameFormat.Head head, byte[] frame, int table, int[] leafOffsets)
             throws CorruptionException {
         int[] offsets = new int[leafOffsets.length - 1];
         int framed = 0;
@@ -129,7 +133,10 @@ record FrameLayout(int[] leafOffsets, int[] valueOffsets, int smallOffset) {
         return offsets;
     }
 
-    /** Raw length of an entry's value. Also checks the length of its salt, because reading values depends on both. */
+    /**
+     * Returns the uncompressed length of an entry's value, after validating that length and the salt length. Reading
+     * the value relies on both.
+     */
     private static int checkedValueLength(String file, FrameFormat.Head head, byte[] frame, int leaf, int index)
             throws CorruptionException {
         int length = BlockEntry.valueLength(frame, leaf);

@@ -13,35 +13,42 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * The record of a clean close, {@code ledger/HEAD}: where the ledger ended when it was last closed properly. Everything
- * up to that point was synced before, so a ledger that ends earlier is damaged, not torn. The file is replaced
- * atomically at each clean close. The record stays valid, because the ledger never shrinks.
+ * Reads and writes {@code ledger/HEAD}, which records a point up to which the ledger was synced. The file is replaced
+ * atomically at each clean close, and before values are erased. A ledger that ends before that point is corrupt, not
+ * torn. An outdated file remains valid, because the ledger never shrinks.
  *
- * <pre> 0 8 magic "BLOCKDBH" 8 4 CRC32C of bytes 12 to the end 12 4 format version, 1 or 2 16 8 file number, always 0: there
- * is one 24 104 the point after the last block (LedgerPoint)
+ * <pre>
+ *   0   8  magic "BLOCKDBH"
+ *   8   4  CRC32C of bytes 12 to the end
+ *  12   4  format version, 1 or 2
+ *  16   8  file number, always 0 because there is only one such file
+ *  24 104  the point after the last block (LedgerPoint)
  * </pre>
  *
- * <p>History: version 1, BlockDB 0.1. Version 2 has the same fields, and marks a ledger with packed segments. Each open
- * reads this record but few segments, so an older release would otherwise write to a ledger that it cannot read.
+ * <p>Versions: BlockDB 0.1 and later read version 1. Version 2 has the same fields, and marks a ledger with compressed
+ * segments. Every open reads this file but only a few segments, so without the mark an older release would write to a
+ * ledger that it cannot read.
  */
 final class HeadFormat {
     static final String FILE_NAME = "HEAD";
     private static final String TEMPORARY_NAME = "HEAD.tmp";
     private static final String DISPLAY_NAME = "ledger/" + FILE_NAME;
 
-    /** Stored on disk, never change. */
+    /** The first eight bytes of the file, "BLOCKDBH". Part of the file format, so it must never change. */
     private static final long MAGIC = 0x424c4f434b444248L;
 
     private static final int VERSION = 1;
     private static final int VERSION_PACKED = 2;
-    /** Maximum length of the record in any version. */
+    /** The maximum length of the file in bytes, in any format version. */
     private static final int LENGTH_MAX = 4096;
 
     private static final int LENGTH = 24 + LedgerPoint.ENCODED_LENGTH;
 
     private HeadFormat() {}
 
-    /** Replaces the record. The ledger must be synced through {@code head}. */
+    /**
+     * Atomically replaces the {@code HEAD} file in a ledger directory. The ledger must be synced up to {@code head}.
+     */
     static void write(FileSystem fileSystem, Path directory, LedgerPoint head) throws IOException {
         ByteWriter out = new ByteWriter(LENGTH);
         int version = PackingMark.PACKED.isIn(fileSystem, directory) ? VERSION_PACKED : VERSION;
@@ -51,14 +58,14 @@ final class HeadFormat {
         AtomicFileWriter.write(fileSystem, directory, FILE_NAME, TEMPORARY_NAME, out.array(), LENGTH);
     }
 
-    /** Reads the record, which must exist. */
+    /** Reads the point from a ledger directory's {@code HEAD} file, which must exist. */
     static LedgerPoint read(FileSystem fileSystem, Path directory) throws IOException {
         try (ReadableFile file = fileSystem.openForReading(directory.resolve(FILE_NAME))) {
             return read(file);
         }
     }
 
-    /** Reads the record. */
+    /** Reads and validates an open {@code HEAD} file, and returns the point that it records. */
     static LedgerPoint read(ReadableFile file) throws IOException {
         byte[] bytes = new byte[LENGTH_MAX];
         int length = file.read(0, bytes, 0, bytes.length);

@@ -23,16 +23,16 @@ import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends blocks, and reads them by height, by sequence number, or in order. Written data never changes, except when a
- * value is erased.
+ * The hash chain of blocks, which is also the database's write-ahead log (WAL). Appends blocks to segment files, and
+ * reads them by height, by sequence number or sequentially. Written data never changes, except when a value is erased.
+ * There is no separate WAL, because two logs can disagree, and everything would be written and synced twice.
  *
- * <p>Invariants: heights and sequences are gap-free; {@code syncedBlocks() <= head().blocks()}; a segment is sealed and
- * synced before the next one is created. After a failed write or sync the ledger accepts no more appends, because the
- * state on disk is unknown until the ledger is opened again.
+ * <p>Invariants: heights and sequences have no gaps; {@code syncedBlocks() <= head().blocks()}; a segment is sealed and
+ * synced before the next one is created. After a failed write or fsync the ledger rejects all appends, because the
+ * state on disk is unknown until the ledger is reopened.
  *
- * <p>Threading: {@link #append} and {@link #rollSegment} on the committer only; {@link #sync} and reads from any
- * thread. There is no separate write-ahead log, because two logs can disagree, and everything would be written and
- * synced twice.
+ * <p>Threading: only the committer (the holder of the commit lock) calls {@link #append} and {@link #rollSegment}. Any
+ * thread may call {@link #sync} and read.
  */
 public final class Ledger implements AutoCloseable {
     private final Environment environment;
@@ -44,29 +44,39 @@ public final class Ledger implements AutoCloseable {
     private final boolean clean;
 
     /**
-     * The height from which recovery has left blocks to {@link #replayFrom}; {@link Long#MAX_VALUE} if it left none.
+     * The height from which {@link #replayFrom} must verify value checksums, because recovery skipped blocks there.
+     * {@link Long#MAX_VALUE} if recovery skipped none.
      */
     private final long skippedFrom;
 
-    /** The head at a clean open, which the record of the clean close already contains; otherwise null. */
-    private final @Nullable LedgerPoint recorded;
+    /**
+     * The end of the ledger when it was opened, if the {@code HEAD} file already records that point; otherwise null. An
+     * unchanged ledger does not rewrite the file when it closes.
+     */
+    private final @Nullable LedgerPoint recordedHead;
 
-    private final @Nullable CorruptionException damage;
+    private final @Nullable CorruptionException corruption;
     private final @Nullable String unfinished;
     private final FrameEncoder encoder;
-    /** Held while the end of the ledger is recorded. */
+    /** Held while the {@code HEAD} file is rewritten. */
     private final Object recordLock = new Object();
-    /** Held while a read-only ledger opens its tree or moves its head. */
+    /** Held while a read-only ledger opens its Merkle tree or advances {@link #head}. */
     private final Object followLock = new Object();
 
-    /** Written by the committer, read by all. */
+    /**
+     * The point after the last block, or null if the ledger is empty. Written by the committer or by {@link #refresh},
+     * and read by any thread.
+     */
     private volatile @Nullable LedgerPoint head;
 
-    /** Set at opening if the ledger is writable. A read-only ledger creates the tree on first use. */
+    /**
+     * The Merkle tree over the block hashes. A writable ledger opens it at once. In a read-only ledger it is null until
+     * first use.
+     */
     private volatile @Nullable LedgerTree tree;
 
     private final ActiveSegment last;
-    private final DiskSpaceGuard room;
+    private final DiskSpaceGuard diskSpace;
     private final ErasedSpace erasedSpace;
     private final PackedSegments packed;
 
@@ -74,7 +84,7 @@ public final class Ledger implements AutoCloseable {
             Environment environment,
             Path directory,
             LedgerOptions options,
-            LedgerRecovery.RecoveryResult found,
+            LedgerRecovery.RecoveryResult recovered,
             SegmentPool pool,
             @Nullable LedgerTree tree,
             List<String> notes,
@@ -85,29 +95,29 @@ public final class Ledger implements AutoCloseable {
         this.pool = pool;
         this.tree = tree;
         this.recoveryNotes = List.copyOf(notes);
-        this.clean = found.clean();
-        this.skippedFrom = found.skipped() ? found.checkedFrom() : Long.MAX_VALUE;
-        this.recorded = found.clean() ? found.end() : null;
-        this.damage = found.damage();
-        this.unfinished = found.unfinished();
-        this.lookup = new BlockLookup(pool, damage);
-        this.room = new DiskSpaceGuard(environment.fileSystem(), directory, options.diskReserve());
+        this.clean = recovered.clean();
+        this.skippedFrom = recovered.skipped() ? recovered.checkedFrom() : Long.MAX_VALUE;
+        this.recordedHead = recovered.clean() ? recovered.end() : null;
+        this.corruption = recovered.damage();
+        this.unfinished = recovered.unfinished();
+        this.lookup = new BlockLookup(pool, corruption);
+        this.diskSpace = new DiskSpaceGuard(environment.fileSystem(), directory, options.diskReserve());
         this.erasedSpace = new ErasedSpace(environment.fileSystem(), directory, pool::last);
         this.packed = new PackedSegments(environment.fileSystem(), directory, pool);
         this.encoder = new FrameEncoder(options.inlineValueLimit());
-        this.head = found.end();
-        this.last = new ActiveSegment(found, writer, options.readOnly());
+        this.head = recovered.end();
+        this.last = new ActiveSegment(recovered, writer, options.readOnly());
     }
 
     /**
-     * Opens the ledger in an existing directory, and repairs its end if necessary.
+     * Opens the ledger in an existing directory and, unless it is read-only, truncates any torn write at its end.
      *
-     * @param quarantine where a torn tail is kept
-     * @param known a point of this ledger that another source knows to be synced, or null
-     * @param signed the minimum length of the ledger, known from a signature
-     * @throws CorruptionException if the ledger is damaged and is opened for writing. A read-only ledger can be read up
-     *     to the damage, which {@link #damage} returns
-     * @throws io.blockdb.base.UnsupportedFormatException if it has a newer format; nothing was changed
+     * @param quarantine the directory that receives a copy of truncated data
+     * @param known a point up to which this ledger is known to be synced, for example from the manifest; or null
+     * @param signed supplies the number of signed blocks, which the ledger must contain
+     * @throws CorruptionException if the ledger is corrupt and is opened for writing. A read-only ledger can be read up
+     *     to the corruption, which {@link #corruption} returns
+     * @throws io.blockdb.base.UnsupportedFormatException if the ledger has a newer format; nothing was changed
      */
     public static Ledger open(
             Environment environment,
@@ -117,14 +127,15 @@ public final class Ledger implements AutoCloseable {
             @Nullable LedgerPoint known,
             SignedEvidence signed)
             throws IOException {
-        LedgerRecovery.RecoveryResult found = LedgerRecovery.run(
+        LedgerRecovery.RecoveryResult recovered = LedgerRecovery.run(
                 environment.fileSystem(), directory, quarantine, options.readOnly(), false, known, signed);
-        return open(environment, directory, options, found);
+        return open(environment, directory, options, recovered);
     }
 
     /**
-     * Like {@link #open}, for a caller that reads all blocks after {@code known} with {@link #replayFrom} before it
-     * uses the ledger in any other way. After a crash they are then checked once instead of twice.
+     * Opens the ledger like {@link #open}, but lets crash recovery skip blocks that are known to be synced. Before any
+     * other use, the caller must read all blocks after {@code known} with {@link #replayFrom}, which checks them. They
+     * are thus checked once instead of twice.
      */
     public static Ledger openForReplay(
             Environment environment,
@@ -134,22 +145,22 @@ public final class Ledger implements AutoCloseable {
             @Nullable LedgerPoint known,
             SignedEvidence signed)
             throws IOException {
-        // A read-only ledger must know where its damage begins.
+        // A read-only open skips no blocks, because it must find where any corruption begins.
         boolean readOnly = options.readOnly();
-        LedgerRecovery.RecoveryResult found =
+        LedgerRecovery.RecoveryResult recovered =
                 LedgerRecovery.run(environment.fileSystem(), directory, quarantine, readOnly, !readOnly, known, signed);
-        return open(environment, directory, options, found);
+        return open(environment, directory, options, recovered);
     }
 
     private static Ledger open(
-            Environment environment, Path directory, LedgerOptions options, LedgerRecovery.RecoveryResult found)
+            Environment environment, Path directory, LedgerOptions options, LedgerRecovery.RecoveryResult recovered)
             throws IOException {
         FileSystem fileSystem = environment.fileSystem();
-        SegmentPool pool = new SegmentPool(fileSystem, directory, options.openSegmentsMax(), found.lastSegment());
+        SegmentPool pool = new SegmentPool(fileSystem, directory, options.openSegmentsMax(), recovered.lastSegment());
         SegmentWriter writer = null;
-        LedgerPoint end = found.end();
-        if (end != null && !found.sealed() && !options.readOnly()) {
-            try (Segment segment = pool.acquire(found.lastSegment())) {
+        LedgerPoint end = recovered.end();
+        if (end != null && !recovered.sealed() && !options.readOnly()) {
+            try (Segment segment = pool.acquire(recovered.lastSegment())) {
                 writer = SegmentWriter.open(
                         fileSystem,
                         segment.path(),
@@ -160,27 +171,34 @@ public final class Ledger implements AutoCloseable {
                 throw e;
             }
         }
-        List<String> notes = new ArrayList<>(found.notes());
+        List<String> notes = new ArrayList<>(recovered.notes());
         LedgerTree tree = options.readOnly()
                 ? null
-                : LedgerTree.open(fileSystem, directory, false, pool, end, found.checkedFrom(), found.clean(), notes);
-        if (tree != null && end != null && !found.skipped()) {
+                : LedgerTree.open(
+                        fileSystem, directory, false, pool, end, recovered.checkedFrom(), recovered.clean(), notes);
+        if (tree != null && end != null && !recovered.skipped()) {
             tree.record(end);
         }
-        return new Ledger(environment, directory, options, found, pool, tree, notes, writer);
+        return new Ledger(environment, directory, options, recovered, pool, tree, notes, writer);
     }
 
-    /** The ledger id in the segments of a directory, or null if no segment has a valid header. Changes nothing. */
+    /**
+     * Returns the ledger id from the first valid segment header in a directory, or null if there is none. Modifies
+     * nothing.
+     */
     public static @Nullable LedgerId idOf(FileSystem fileSystem, Path directory) throws IOException {
         return SegmentPool.ledgerId(fileSystem, directory);
     }
 
-    /** The point after the last appended block, or null if there is no block yet. */
+    /** Returns the point after the last appended block, or null if the ledger is empty. */
     public @Nullable LedgerPoint head() {
         return head;
     }
 
-    /** The tree over the ledger's blocks. */
+    /**
+     * Returns the Merkle tree over the block hashes. A read-only ledger opens the tree on first use, and extends it to
+     * the current head.
+     */
     public LedgerTree tree() {
         LedgerTree known = tree;
         if (known == null) {
@@ -201,48 +219,56 @@ public final class Ledger implements AutoCloseable {
         return known;
     }
 
-    /** The ledger's id. The ledger must have a block. */
+    /** Returns the ledger's id, from the last segment's header. The ledger must not be empty. */
     public LedgerId ledgerId() throws IOException {
         return pool.header(pool.last()).ledgerId();
     }
 
-    /** Approximate number of bytes appended since the last sync. Any thread may call this. */
+    /** Returns the approximate number of bytes appended since the last fsync. Thread-safe. */
     public long unsyncedBytes() {
         return last.unsyncedBytes(head);
     }
 
-    /** Number of blocks known to be synced. A read-only ledger may have more readable blocks. */
+    /** Returns the number of blocks that are known to be durable. More blocks may be readable. */
     public long syncedBlocks() {
         return last.syncedBlocks();
     }
 
-    /** What opening the ledger found and did, one sentence each. */
+    /**
+     * Returns messages about the problems that recovery found and repaired when the ledger was opened, one sentence
+     * each.
+     */
     public List<String> recoveryNotes() {
         return recoveryNotes;
     }
 
-    /** Whether the ledger was closed properly before it was opened. */
+    /**
+     * Returns whether the ledger, when it was opened, ended where its {@code HEAD} file says and had no torn write, as
+     * after a clean shutdown.
+     */
     public boolean wasClean() {
         return clean;
     }
 
     /**
-     * The damage after {@link #head}, if the ledger continues there but cannot be read. Null for an undamaged ledger,
-     * or one opened for writing.
+     * Returns the corruption that makes the ledger unreadable after {@link #head}. Null if the ledger is intact, and
+     * always null if it is open for writing.
      */
     public @Nullable CorruptionException damage() {
-        return damage;
+        return corruption;
     }
 
     /**
-     * Why the data after the end of a read-only ledger could not be read, or null if there was none. Another process
-     * was writing it, or a crash tore it.
+     * Returns a message about the incomplete write that a read-only open found at the end of the ledger, or null if it
+     * found none. Either another process was still writing, or a crash tore the write.
      */
     public @Nullable String unfinished() {
         return unfinished;
     }
 
-    /** The reason why the ledger accepts no more appends, or null. */
+    /**
+     * Returns the write or fsync failure because of which the ledger rejects all appends, or null if there was none.
+     */
     public @Nullable IOException failure() {
         return last.failure();
     }
@@ -252,25 +278,31 @@ public final class Ledger implements AutoCloseable {
      *
      * @param header the block's header
      * @param hash the block's hash
-     * @param place location of its frame
+     * @param place the location of the block's frame
      */
     public record AppendResult(BlockHeader header, Hash hash, BlockPlace place) {}
 
     /**
      * Appends a block without syncing it.
      *
-     * @param header must follow {@link #head}
-     * @param entries the block's entries, in the number that the header states
+     * @param header the block's header, which must follow {@link #head}
+     * @param entries the block's entries, as many as the header states
+     * @param position the block's position in the consensus log, or {@link Position#NONE}
      * @throws DiskFullException if the disk has too little free space; nothing was changed
      * @throws IllegalArgumentException if the block exceeds the size limits; nothing was changed
-     * @throws IOException if the write failed, after which the ledger accepts no more appends. If only the creation of
-     *     a new segment failed, nothing was changed, {@link #failure} stays null, and the next append tries again
+     * @throws IOException if the write failed, after which the ledger rejects all appends. If only the creation of a
+     *     new segment failed, no block was written, {@link #failure} stays null, and the next append tries again
      */
     public AppendResult append(BlockHeader header, List<BlockEntry> entries, Position position) throws IOException {
         return append(header, entries, position, null);
     }
 
-    /** As {@link #append(BlockHeader, List, Position)}. {@code prepared} must match the entries, or be null. */
+    /**
+     * Appends a block without syncing it, reusing work that the writer did outside the commit lock. Otherwise the same
+     * as {@link #append(BlockHeader, List, Position)}.
+     *
+     * @param prepared the precomputed parts of exactly these entries, or null
+     */
     public AppendResult append(
             BlockHeader header, List<BlockEntry> entries, Position position, @Nullable PreparedBlock prepared)
             throws IOException {
@@ -283,8 +315,8 @@ public final class Ledger implements AutoCloseable {
         assert header.previousHash().equals(before.lastHash()) : header;
         SegmentWriter current = last.writer();
         long needed = DiskSpaceGuard.upperBound(entries) - (current == null ? 0 : current.ahead());
-        if (room.allowed() < needed) {
-            room.check(needed, tree().spaceWanted());
+        if (diskSpace.allowed() < needed) {
+            diskSpace.check(needed, tree().spaceWanted());
         }
         try {
             if (current != null && position.equals(Position.NONE)) {
@@ -297,7 +329,7 @@ public final class Ledger implements AutoCloseable {
             ByteWriter frame = encoder.placed(segment.header().nonce(), segment.end(), last.syncedBlocks(), position);
             return appendFrame(segment, frame, header, position);
         } catch (DiskFullException | SegmentCreationException e) {
-            room.forceRecheck();
+            diskSpace.forceRecheck();
             throw e;
         } catch (IOException | RuntimeException | Error e) {
             last.fail(e);
@@ -310,7 +342,7 @@ public final class Ledger implements AutoCloseable {
     private AppendResult appendFrame(SegmentWriter segment, ByteWriter frame, BlockHeader header, Position position)
             throws IOException {
         BlockPlace place = segment.next();
-        room.take(segment.append(frame, lengthMax(segment)) + TreeNodes.BYTES_PER_LEAF);
+        diskSpace.take(segment.append(frame, lengthMax(segment)) + TreeNodes.BYTES_PER_LEAF);
         pool.frames().appended(segment.header(), header, place);
         Hash hash = header.hash();
         tree().append(hash);
@@ -324,9 +356,12 @@ public final class Ledger implements AutoCloseable {
         return new AppendResult(header, hash, place);
     }
 
-    /** Maximum length of a segment including the zeros written ahead, which must not use reserved space. */
+    /**
+     * Returns the length up to which a segment may be preallocated with zeros, without exceeding the segment size or
+     * using reserved disk space.
+     */
     private long lengthMax(SegmentWriter segment) {
-        return Math.min(options.segmentSize(), segment.end() + segment.ahead() + room.allowed());
+        return Math.min(options.segmentSize(), segment.end() + segment.ahead() + diskSpace.allowed());
     }
 
     private boolean fits(SegmentWriter segment, int frameLength) {
@@ -339,7 +374,10 @@ public final class Ledger implements AutoCloseable {
         return current != null && fits(current, frameLength) ? current : beginSegment(before, header.ledgerId());
     }
 
-    /** Seals the last segment, which must have a block, and begins an empty one. Fails as {@link #append} does. */
+    /**
+     * Seals the last segment, which must contain a block, and begins an empty one. I/O failures have the same effects
+     * as in {@link #append}.
+     */
     public void rollSegment() throws IOException {
         last.checkAppendable();
         LedgerId id = ledgerId();
@@ -353,7 +391,10 @@ public final class Ledger implements AutoCloseable {
         }
     }
 
-    /** The location of a value of the last appended block if it has its own frame, or null if it is a small value. */
+    /**
+     * Returns the location of the value of entry {@code index} in the block that was just appended, or null if the
+     * value is stored inline instead of in its own frame.
+     */
     public @Nullable ValueLocation appendedValuePlace(AppendResult block, int index, BlockEntry entry) {
         int offset = encoder.valueOffset(index);
         if (offset == 0) {
@@ -367,12 +408,12 @@ public final class Ledger implements AutoCloseable {
     public static final LedgerPoint GENESIS = new LedgerPoint(0, 0, Hash.ZERO, 0, Position.NONE, Segment.beginOf(1));
 
     /**
-     * Sets how many bytes to keep free in addition to the reserve, for writes of other components.
+     * Sets how many bytes appends must leave free, in addition to the reserve, for the writes of other components.
      *
-     * <p>Threading: the committer only.
+     * <p>Threading: confined to the committer (the holder of the commit lock).
      */
     public void keepFree(long bytes) {
-        room.keepFree(bytes);
+        diskSpace.keepFree(bytes);
     }
 
     private SegmentWriter beginSegment(LedgerPoint before, LedgerId id) throws IOException {
@@ -384,9 +425,9 @@ public final class Ledger implements AutoCloseable {
     }
 
     /**
-     * Makes everything that was appended before the call durable.
+     * Makes all blocks that were appended before the call durable.
      *
-     * @throws IOException if the sync failed; the ledger then accepts no more writes and does not retry the sync
+     * @throws IOException if the fsync failed. The ledger then rejects all writes, and never retries the fsync
      */
     public void sync() throws IOException {
         last.sync(this::head);
@@ -396,25 +437,25 @@ public final class Ledger implements AutoCloseable {
     }
 
     /**
-     * Moves the head of a read-only ledger to the newest block that another process has written.
+     * Advances the head of a read-only ledger to the newest block that another process has written.
      *
-     * @param known a point of the ledger that is not before the head, or null if the ledger has no block
-     * @return the new head
-     * @throws CorruptionException if the ledger is damaged after that point, or another one is in its place; the head
-     *     is the same as before
+     * @param known a synced point from which to scan, which must not be before the head; null if the ledger is empty
+     * @return the new head, or null if the ledger is still empty
+     * @throws CorruptionException if the ledger is corrupt after {@code known}, or was replaced by another ledger. The
+     *     head is then unchanged
      */
     public @Nullable LedgerPoint refresh(@Nullable LedgerPoint known) throws IOException {
-        LedgerRecovery.RecoveryResult found =
+        LedgerRecovery.RecoveryResult recovered =
                 LedgerRecovery.run(environment.fileSystem(), directory, directory, true, false, known, blocks -> 0);
-        if (found.damage() != null) {
-            throw found.damage();
+        if (recovered.damage() != null) {
+            throw recovered.damage();
         }
         synchronized (followLock) {
             LedgerPoint before = head;
-            LedgerPoint end = found.end();
+            LedgerPoint end = recovered.end();
             if (end != null && (before == null || end.blocks() > before.blocks())) {
-                pool.follow(found.lastSegment());
-                last.followed(found.durableBlocks());
+                pool.follow(recovered.lastSegment());
+                last.followed(recovered.durableBlocks());
                 head = end;
             }
             return head;
@@ -422,61 +463,77 @@ public final class Ledger implements AutoCloseable {
     }
 
     /**
-     * Reads the block with a height, which must be below the head.
+     * Reads the block at a height, including all its values.
      *
-     * @throws IllegalArgumentException if it is not
+     * @throws IllegalArgumentException if the ledger has no block at that height
      */
     public LedgerBlock blockAtHeight(long height) throws IOException {
         return lookup.atHeight(head, height, SegmentReader::blockAt);
     }
 
-    /** Like {@link #blockAtHeight}, without the values that have their own frames. */
+    /** Reads the block at a height, without the values that have their own frames. */
     public LedgerBlock bodyAtHeight(long height) throws IOException {
         return lookup.atHeight(head, height, SegmentReader::bodyAt);
     }
 
-    /** Like {@link #blockAtHeight}, for the block that contains a sequence number. */
+    /** Reads the block that contains a sequence number, including all its values. */
     public LedgerBlock blockOfSequence(long sequence) throws IOException {
         return lookup.ofSequence(head, sequence, SegmentReader::blockAt);
     }
 
-    /** Like {@link #blockOfSequence}, without the values that have their own frames. {@link #value} reads those. */
+    /**
+     * Reads the block that contains a sequence number, without the values that have their own frames. Use
+     * {@link #value} to read those.
+     */
     public LedgerBlock bodyOfSequence(long sequence) throws IOException {
         return lookup.ofSequence(head, sequence, SegmentReader::bodyAt);
     }
 
-    /** As {@link #bodyOfSequence}, after some of the blocks directly before it. It is for reading backwards. */
+    /**
+     * Reads the block that contains {@code sequence} and some blocks directly before it, for a caller that iterates
+     * backwards. They are returned in ascending order, without the values that have their own frames.
+     */
     public List<LedgerBlock> bodiesUpTo(long sequence) throws IOException {
         return lookup.bodiesUpTo(head, sequence);
     }
 
-    /** As {@link #bodyOfSequence}, before some of the blocks up to the one that contains {@code last}. */
+    /**
+     * Reads the block that contains {@code sequence} and some blocks after it, at most up to the one that contains
+     * sequence {@code last}. They lack the values that have their own frames.
+     */
     public List<LedgerBlock> bodiesFrom(long sequence, long last) throws IOException {
         return lookup.bodiesFrom(head, sequence, last);
     }
 
     /**
-     * Reads blocks in order, from a point up to the current head. {@link #damage} tells whether the ledger continues
-     * there.
+     * Returns a cursor over the blocks from {@code start} to the current head. The cursor does not report corruption
+     * after the head, so check {@link #corruption} for that.
      */
     public LedgerCursor blocksFrom(LedgerPoint start) {
         return new LedgerCursor(pool, start, head, null, null);
     }
 
-    /** Reads the bodies of the blocks from a point on, and makes the checks that {@link #openForReplay} has skipped. */
+    /**
+     * Returns a cursor for replaying the blocks from {@code start} on, which also makes the checks that
+     * {@link #openForReplay} skipped. The blocks may lack the values that have their own frames.
+     */
     public LedgerCursor replayFrom(LedgerPoint start) {
         return blocksFrom(start).replayingWithChecksFrom(skippedFrom);
     }
 
     /**
-     * Like {@link #blocksFrom(LedgerPoint)}, but hides erased values, even if they are still on the disk. If the ledger
-     * continues after its head but cannot be read, the last step throws {@link #damage}.
+     * Returns a cursor over the blocks from {@code start} to the current head that hides erased values, even if they
+     * are still on disk. If the ledger is corrupt after its head, the cursor throws {@link #corruption} instead of
+     * ending.
      */
     public LedgerCursor blocksFrom(LedgerPoint start, ErasedValues erased) {
-        return new LedgerCursor(pool, start, head, erased, damage);
+        return new LedgerCursor(pool, start, head, erased, corruption);
     }
 
-    /** The point before the block with a height, which must not be greater than the head's. */
+    /**
+     * Returns the point before the block at {@code height}. The height may also equal the number of blocks, which gives
+     * the head.
+     */
     public LedgerPoint pointAt(long height) throws IOException {
         if (height == 0) {
             return GENESIS;
@@ -489,13 +546,13 @@ public final class Ledger implements AutoCloseable {
     }
 
     /** Reads a value that has its own frame. */
-    public StoredValue value(ValueLocation place) throws IOException {
-        try (Segment segment = pool.acquire(place.segment())) {
-            return segment.readValue(place);
+    public StoredValue value(ValueLocation location) throws IOException {
+        try (Segment segment = pool.acquire(location.segment())) {
+            return segment.readValue(location);
         }
     }
 
-    /** Creates a reader that reads several values together. */
+    /** Creates a reader that fetches several values at once, which speeds up scans. */
     public ValueBatch valueBatch() {
         return new ValueBatch(pool);
     }
@@ -504,7 +561,10 @@ public final class Ledger implements AutoCloseable {
         return pool.prefetcher();
     }
 
-    /** Creates caches for data of this ledger. Their memory is returned when the ledger is closed. */
+    /**
+     * Returns the group in which to create caches of this ledger's data. Their memory is released when the ledger is
+     * closed.
+     */
     public CacheGroup caches() {
         return pool.caches;
     }
@@ -517,29 +577,29 @@ public final class Ledger implements AutoCloseable {
         return packed;
     }
 
-    /** How much space the erased values still take. */
+    /** Returns the per-segment estimates of the disk space that erased values still occupy. */
     public ErasedSpace erasedSpace() {
         return erasedSpace;
     }
 
-    /** Statistics about the files and their growth. */
+    /** Returns an object that computes statistics about the segment files and their growth. */
     public LedgerFileStats fileStats() {
         return new LedgerFileStats(environment.fileSystem(), directory, pool, this::head);
     }
 
     /**
-     * Number of bytes that can still be appended before writes are refused, if {@code keptFree} bytes stay free in
-     * addition to the reserve; at least 0.
+     * Returns how many more bytes can be appended before writes are rejected, if {@code keptFree} bytes must stay free
+     * in addition to the reserve. The result is never negative.
      */
     public long writableBytes(long keptFree) throws IOException {
-        return room.writable(keptFree + tree().spaceWanted());
+        return diskSpace.writable(keptFree + tree().spaceWanted());
     }
 
     /**
-     * Records the end of the ledger, as a clean close does. Call this before deleting other evidence of the ledger's
-     * length, or before overwriting data that recovery could mistake for a torn write.
+     * Syncs the ledger and records its end in the {@code HEAD} file, as a clean close does. Call this before deleting
+     * other evidence of the ledger's length, or before overwriting data that recovery could mistake for a torn write.
      *
-     * @throws IOException if the ledger cannot be synced, or the record cannot be written
+     * @throws IOException if the ledger cannot be synced, or the file cannot be written
      */
     public void recordHead() throws IOException {
         synchronized (recordLock) {
@@ -552,17 +612,18 @@ public final class Ledger implements AutoCloseable {
     }
 
     /**
-     * Overwrites values and their salts on the disk, and syncs the files. A crash during this leaves any mixture of old
-     * and new bytes, but only in these values. The caller must first sync the entries that erase them, and record that
-     * ({@link #recordHead}).
+     * Overwrites values and their salts on disk, and syncs the segments. A crash may leave these values partly
+     * overwritten, but affects no other bytes. The caller must first make the {@code _erasures} entries durable with
+     * {@link #recordHead}.
      *
-     * <p>Threading: one thread at a time, concurrently with readers and the committer. The ledger cannot be synced
-     * while this syncs a segment.
+     * <p>Threading: one thread at a time, concurrently with readers and the committer. While this method syncs a
+     * segment, {@link #sync} waits.
      *
-     * @param sequences the entries whose values are erased
-     * @return the sequence numbers of values that could not be found, with the reasons; all others are erased
-     * @throws IOException if a read or a write failed, after which the call can be repeated, or if a sync failed, after
-     *     which the ledger accepts no more writes
+     * @param sequences the sequence numbers of the entries whose values are to be erased
+     * @return the sequence numbers of the values that could not be located, each with the reason. All other values are
+     *     overwritten
+     * @throws IOException if a read or write failed, after which the call can be repeated; or if an fsync failed, after
+     *     which the ledger rejects all writes
      */
     public Map<Long, CorruptionException> eraseValues(SortedSet<Long> sequences) throws IOException {
         last.checkAppendable();
@@ -572,7 +633,8 @@ public final class Ledger implements AutoCloseable {
     }
 
     /**
-     * Records the size of the ledger tree, if enough has changed. A failure disables the tree, not the ledger.
+     * Persists the ledger's Merkle tree up to {@code synced}, if the tree has grown enough since it was last persisted.
+     * A failure disables the tree, but not the ledger.
      *
      * @param synced a point up to which the ledger is synced
      */
@@ -581,8 +643,8 @@ public final class Ledger implements AutoCloseable {
     }
 
     /**
-     * Closes the ledger. Unless it is read-only or a write has failed, this first syncs everything and records the
-     * clean close. Closing twice is legal.
+     * Closes the ledger. Unless it is read-only or a write has failed, first syncs all blocks and records the clean
+     * shutdown in the {@code HEAD} file. Idempotent.
      */
     @Override
     public void close() throws IOException {
@@ -591,7 +653,7 @@ public final class Ledger implements AutoCloseable {
         }
         try {
             LedgerPoint end = head;
-            if (!options.readOnly() && last.failure() == null && end != null && !end.equals(recorded)) {
+            if (!options.readOnly() && last.failure() == null && end != null && !end.equals(recordedHead)) {
                 recordHead();
                 tree().record(end);
             }
@@ -601,7 +663,7 @@ public final class Ledger implements AutoCloseable {
         }
     }
 
-    /** Closes the files without changing anything, for example if the database could not be opened. */
+    /** Closes the files without syncing or writing anything, for example because the database could not be opened. */
     public void abandon() throws IOException {
         LedgerTree openTree = tree;
         try (pool;

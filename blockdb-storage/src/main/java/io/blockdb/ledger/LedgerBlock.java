@@ -20,21 +20,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A block of the ledger: header, leaf data and values. Its checksums have been verified, but not its hashes
- * ({@link #checkEntriesRoot} does that).
+ * A decoded block of the ledger: its header, the entries' leaf data, and the values. The checksums of the frame's head
+ * and body are already verified. A value frame's checksum is verified when the value is read, and hashes only on
+ * request ({@link #checkEntriesRoot}, {@link #checkValues()}).
  *
- * <p>Threading: one thread at a time; after {@link #settle} any number of threads.
+ * <p>Threading: not thread-safe, but any number of threads may read the block after {@link #settle}.
  */
 public final class LedgerBlock {
     private final String file;
     private final long segment;
     private final FrameFormat.Head head;
-    /** The frame, which begins at index 0. */
+    /**
+     * The bytes of the block's full frame, starting at index 0. They lack the value frames if only the body was read.
+     */
     private final byte[] frame;
 
     private final BlockHeader header;
 
-    // ---- As in FrameLayout.
+    // ---- Offsets of the entries and values, as defined by FrameLayout
     private final int[] leafOffsets;
     private final int[] valueOffsets;
     private final int smallOffset;
@@ -54,22 +57,25 @@ public final class LedgerBlock {
         this.smallOffset = layout.smallOffset();
     }
 
-    /** Reads a complete frame whose head was already parsed. The array is not copied. */
+    /**
+     * Verifies the body checksum of a frame whose head is already parsed, and decodes the block. The array is not
+     * copied.
+     */
     static LedgerBlock decode(String file, long segment, FrameFormat.Head head, byte[] frame) throws IOException {
         return of(file, segment, head, frame, FrameLayout.header(file, head, frame));
     }
 
-    /** Reads the entries of a frame whose checksums and block header were checked. */
+    /** Decodes a frame whose checksums and block header are already checked. The array is not copied. */
     static LedgerBlock of(String file, long segment, FrameFormat.Head head, byte[] frame, BlockHeader header)
             throws IOException {
         return new LedgerBlock(file, segment, head, frame, header, FrameLayout.of(file, head, frame, header));
     }
 
     /**
-     * Reads a block that another member of the cluster sent: the bytes of {@link #array}. Checks only its checksum and
-     * structure.
+     * Decodes a block that another server has sent as the bytes of {@link #array}. Checks only the checksums of its
+     * head and body, and its structure.
      *
-     * @param from the sender, for messages
+     * @param from the sender's name, for error messages
      */
     public static LedgerBlock received(String from, byte[] frame) throws IOException {
         if (frame.length < FrameFormat.HEAD_LENGTH) {
@@ -84,12 +90,11 @@ public final class LedgerBlock {
         return decode(from, 0, parsed, frame);
     }
 
-    /** The block's header. */
     public BlockHeader header() {
         return header;
     }
 
-    /** The block's hash. */
+    /** Returns the block's hash, which is computed from its header on first use. */
     public Hash hash() {
         Hash known = hash;
         if (known == null) {
@@ -99,42 +104,41 @@ public final class LedgerBlock {
         return known;
     }
 
-    /** A copy of the header's 112 bytes. */
+    /** Returns a copy of the 112 bytes of the encoded block header. */
     public byte[] headerBytes() {
         return Arrays.copyOfRange(frame, FrameFormat.HEAD_LENGTH, FrameFormat.HEAD_LENGTH + BlockHeader.LENGTH);
     }
 
-    /** The location of the block. */
+    /** Returns the segment number and offset of the block's frame. */
     public BlockPlace place() {
         return new BlockPlace(segment, head.offset());
     }
 
-    /** The consensus position of the proposal from which the block was created. */
+    /** Returns the position in the consensus log of the proposal that created the block, or {@link Position#NONE}. */
     public Position position() {
         return head.position();
     }
 
-    /** Number of blocks that were known to be synced when this one was written. */
+    /** Returns the number of blocks that were known to be synced when this block was written. */
     public long durableBlocks() {
         return head.durableBlocks();
     }
 
-    /** Length of the block in its segment, in bytes. */
+    /** Returns the number of bytes that the block takes in its segment. */
     public int frameLength() {
         return head.frameLength();
     }
 
-    /** Number of entries. */
     public int entryCount() {
         return leafOffsets.length - 1;
     }
 
-    /** Whether this block contains the entry with a sequence number. */
+    /** Returns whether this block contains the entry with this sequence number. */
     public boolean holds(long sequence) {
         return sequence >= header.firstSequence() && sequence - header.firstSequence() < entryCount();
     }
 
-    /** Whether any value has a salt, so that it can be erased. */
+    /** Returns whether the block has any salted value. Only salted values can be erased. */
     public boolean hasSaltedValues() {
         for (int i = 0; i < entryCount(); i++) {
             if (BlockEntry.saltLength(frame, leafOffsets[i]) > 0) {
@@ -144,7 +148,10 @@ public final class LedgerBlock {
         return false;
     }
 
-    /** Whether the entries from {@code from} to {@code to} - 1 have the same author. */
+    /**
+     * Returns whether the entries from index {@code from} (inclusive) to {@code to} (exclusive) all have the same
+     * author.
+     */
     public boolean hasOneAuthor(int from, int to) {
         for (int i = from + 1; i < to; i++) {
             if (!BlockEntry.haveSameAuthor(frame, leafOffsets[from], leafOffsets[i])) {
@@ -154,24 +161,33 @@ public final class LedgerBlock {
         return true;
     }
 
-    /** Where the leaf data of an entry begins in {@link #array}; for {@link #entryCount}, where the last one ends. */
+    /**
+     * Returns the offset in {@link #array} of an entry's leaf data. If {@code index} equals {@link #entryCount},
+     * returns the end of the last entry's.
+     */
     int leafOffset(int index) {
         return leafOffsets[index];
     }
 
-    /** A copy of the leaf data of an entry. */
+    /** Returns a copy of an entry's leaf data, which is the encoded entry without its value. */
     public byte[] leafBytes(int index) {
         return Arrays.copyOfRange(frame, leafOffsets[index], leafOffsets[index + 1]);
     }
 
-    /** As {@link #leafBytes}, as if the entry were the last of its batch. */
+    /**
+     * Returns a copy of an entry's leaf data with {@link EntryLeaf#FLAG_JOINED} cleared, as if the entry were the last
+     * of its batch.
+     */
     public byte[] leafAlone(int index) {
         byte[] leaf = leafBytes(index);
         leaf[FrameLayout.FLAGS_OFFSET] &= (byte) ~EntryLeaf.FLAG_JOINED;
         return leaf;
     }
 
-    /** The array with the full frame, to which the results of {@link #leaf} refer. It must not be modified. */
+    /**
+     * Returns the internal array that holds the block's full frame. It must not be modified, because the results of
+     * {@link #leaf} refer to it.
+     */
     public byte[] array() {
         return frame;
     }
@@ -185,7 +201,7 @@ public final class LedgerBlock {
         }
     }
 
-    /** The location of an entry's value if it has its own frame, or null if it is a small value. */
+    /** Returns the location of an entry's value frame, or null if the value is stored inline. */
     public @Nullable ValueLocation valuePlace(int index) {
         int leaf = leafOffsets[index];
         if (!isFramed(index)) {
@@ -198,7 +214,7 @@ public final class LedgerBlock {
                 BlockEntry.saltLength(frame, leaf));
     }
 
-    /** The value of an entry. If it has its own frame, the checksum is verified. */
+    /** Returns an entry's value. If the value has its own frame, verifies that frame's checksum. */
     public StoredValue value(int index) throws CorruptionException {
         int leaf = leafOffsets[index];
         int length = BlockEntry.valueLength(frame, leaf);
@@ -220,8 +236,10 @@ public final class LedgerBlock {
     }
 
     /**
-     * Verifies the checksums of the value frames, which reading a block does not do. Checks either the values with a
-     * salt, or those without one, which can never be erased.
+     * Verifies the checksums of value frames, which decoding a block does not do.
+     *
+     * @param salted true to check only the salted values; false to check only the unsalted ones, which can never be
+     *     erased
      */
     void checkValueFrames(boolean salted) throws CorruptionException {
         for (int i = 0; i < entryCount(); i++) {
@@ -243,7 +261,7 @@ public final class LedgerBlock {
                 true);
     }
 
-    /** Whether the frame of a value has the value, and not even a part of it is overwritten. */
+    /** Returns whether an entry's value frame passes its checks and is not erased, not even partly. */
     private boolean isIntact(int index) {
         try {
             checkValueFrame(index);
@@ -253,7 +271,7 @@ public final class LedgerBlock {
         }
     }
 
-    /** Whether the frame of a value is in the erased state. */
+    /** Returns whether an entry has a value frame that is marked as erased. */
     boolean isOverwritten(int index) {
         return isFramed(index) && ValueFrameFormat.isErased(frame, valueOffsets[index]);
     }
@@ -271,7 +289,10 @@ public final class LedgerBlock {
         return head.frameLength();
     }
 
-    /** The small values, decompressed: in a separate array if they were compressed, otherwise in the frame. */
+    /**
+     * Returns the array that holds the uncompressed inline values: a separate array if they were compressed, and
+     * otherwise the frame itself.
+     */
     private byte[] smallValues() throws CorruptionException {
         byte[] values = smallValues;
         if (values == null) {
@@ -284,7 +305,7 @@ public final class LedgerBlock {
         return values;
     }
 
-    /** The entries in the form for appending them to another ledger, with newly computed hashes. */
+    /** Returns the entries with their values and recomputed leaf hashes, ready to be appended to another ledger. */
     public List<BlockEntry> entries() throws CorruptionException {
         List<BlockEntry> entries = new ArrayList<>(entryCount());
         for (int i = 0; i < entryCount(); i++) {
@@ -295,7 +316,10 @@ public final class LedgerBlock {
         return entries;
     }
 
-    /** Computes the hashes of the entries from {@code from} to {@code to} - 1 from their leaf data, 32 bytes each. */
+    /**
+     * Returns the concatenated 32-byte leaf hashes of the entries from index {@code from} (inclusive) to {@code to}
+     * (exclusive).
+     */
     public byte[] leafHashes(int from, int to) {
         byte[] hashes = new byte[(to - from) * Hash.LENGTH];
         for (int i = from; i < to; i++) {
@@ -306,9 +330,9 @@ public final class LedgerBlock {
     }
 
     /**
-     * Computes everything that is otherwise computed at first use, so that several threads can then read the block.
+     * Initialises all lazily computed fields, so that several threads can then read the block.
      *
-     * @return approximate memory use of the block in bytes
+     * @return the block's approximate heap size in bytes
      */
     public int settle() throws CorruptionException {
         hash();
@@ -316,7 +340,7 @@ public final class LedgerBlock {
         return frame.length + (values == frame ? 0 : values.length) + 2 * Integer.BYTES * leafOffsets.length;
     }
 
-    /** Recomputes the root of the entries and compares it with the header. */
+    /** Recomputes the Merkle root of the entries, and throws if it differs from the root in the header. */
     public void checkEntriesRoot() throws CorruptionException {
         if (!VectorChecks.rootMatches(this)) {
             checkRoot(leafHashes(0, entryCount()));
@@ -324,9 +348,9 @@ public final class LedgerBlock {
     }
 
     /**
-     * As {@link #checkEntriesRoot}, and returns the hashes of all entries.
+     * Returns the concatenated leaf hashes of all entries, after checking them against the Merkle root in the header.
      *
-     * @param vectorised whether they may come from {@link HashBatch#vectorised}
+     * @param vectorised whether the returned hashes may be computed by {@link HashBatch#vectorised} instead of the JDK
      */
     public byte[] checkedLeafHashes(boolean vectorised) throws CorruptionException {
         byte[] hashes;
@@ -342,7 +366,7 @@ public final class LedgerBlock {
         return hashes;
     }
 
-    /** Overwrites the hashes. */
+    /** Throws unless the leaf hashes yield the header's Merkle root. Overwrites {@code hashes} in the process. */
     private void checkRoot(byte[] hashes) throws CorruptionException {
         Hash found = MerkleTree.root(hashes, entryCount());
         if (!found.equals(header.entriesRoot())) {
@@ -351,15 +375,16 @@ public final class LedgerBlock {
     }
 
     /**
-     * Whether a fast check confirms that every value is present and matches its entry. False does not mean corruption.
+     * Returns true if the vectorised fast path confirms that every value is present and matches its entry's digest.
+     * False does not imply corruption, because the fast path may not apply.
      */
     public boolean valuesAreConfirmed() {
         return VectorChecks.valuesMatch(this);
     }
 
     /**
-     * Compares every value with the digest in its entry. Erased values are accepted, because this method cannot know
-     * whether an entry of {@code _erasures} erased them.
+     * Compares every value with the digest in its entry. Values marked as erased are accepted, without checking that an
+     * entry of {@code _erasures} erased them.
      */
     public void checkValues() throws CorruptionException {
         if (valuesAreConfirmed()) {
@@ -371,8 +396,8 @@ public final class LedgerBlock {
     }
 
     /**
-     * Like {@link #checkValues()}, but with knowledge of the erasures. Erased values are not checked, because they may
-     * be overwritten at the same time. A value in the erased state that no entry erased is damage.
+     * Compares every value with the digest in its entry, except the values that {@code erased} lists, which may be
+     * being overwritten. Any other value that is marked as erased counts as corruption.
      */
     public void checkValues(ErasedValues erased) throws IOException {
         if (valuesAreConfirmed()) {
@@ -388,9 +413,9 @@ public final class LedgerBlock {
     }
 
     /**
-     * Compares a value with the digest in its entry.
+     * Compares an entry's value with its digest, and throws if they differ.
      *
-     * @return whether the value is in the erased state, and so was not compared
+     * @return true if the value is marked as erased, and so was not compared
      */
     public boolean checkValue(int index) throws CorruptionException {
         EntryLeaf leaf = leaf(index);
@@ -410,33 +435,40 @@ public final class LedgerBlock {
                 + "): the value does not match the entry: expected digest " + leaf.valueDigest());
     }
 
-    /** Creates the exception for an erased value that no entry of {@code _erasures} erased. */
+    /** Creates the exception for a value that is marked as erased, although no entry of {@code _erasures} erased it. */
     public CorruptionException erasedWithoutEntry(int index) {
         return corrupt("entry " + index + " (sequence " + (header.firstSequence() + index)
                 + "): the value is erased, but no entry of _erasures erased it");
     }
 
-    /** Length of the salt of an entry's value, 0 or 16: a value with a salt can be erased. */
+    /** Returns the length of an entry's salt in bytes: 16 for an erasable value, otherwise 0. */
     public int saltLength(int index) {
         return BlockEntry.saltLength(frame, leafOffsets[index]);
     }
 
-    /** The location of a value that is to be erased. */
+    /**
+     * Returns the location of a value that is to be erased.
+     *
+     * @throws CorruptionException if the value has no salt, and so is not erasable
+     */
     ValueLocation erasablePlace(int index) throws CorruptionException {
-        ValueLocation place = valuePlace(index);
-        if (place == null || place.saltLength() == 0) {
+        ValueLocation location = valuePlace(index);
+        if (location == null || location.saltLength() == 0) {
             throw corrupt("entry " + index + " (sequence " + (header.firstSequence() + index)
                     + ") was erased by an entry of _erasures, but it has no salt");
         }
-        return place;
+        return location;
     }
 
-    /** Length of the frame of a value, including padding. The value must have its own frame. */
+    /** Returns the length in bytes of an entry's value frame, including padding. The value must have its own frame. */
     int valueFrameLength(int index) {
         return valueFrameEnd(index) - valueOffsets[index];
     }
 
-    /** The frame of a salted value after its erasure, which has the same length. */
+    /**
+     * Returns the bytes with which an erasure overwrites a salted value's frame. They have the same length as that
+     * frame.
+     */
     byte[] erasedFrame(int index) {
         byte[] erased = new byte[valueFrameLength(index)];
         ValueFrameFormat.encodeErased(
@@ -445,9 +477,9 @@ public final class LedgerBlock {
     }
 
     /**
-     * Removes erased values from this copy of the block, even if they are still on the disk, completely or in part.
+     * Blanks the erased values in this in-memory block, even if they are still wholly or partly on disk.
      *
-     * @throws CorruptionException if a value is in the erased state but was not erased
+     * @throws CorruptionException if a value is marked as erased, but {@code erased} does not list it
      */
     void hideErased(ErasedValues erased) throws IOException {
         for (int i = 0; i < entryCount(); i++) {
@@ -464,32 +496,36 @@ public final class LedgerBlock {
         }
     }
 
-    /** Removes all values that can be erased from this copy of the block. */
+    /** Blanks all salted values in this in-memory block, as if they were erased. */
     public void hideSaltedValues() throws IOException {
         hideErased(sequence -> true);
     }
 
-    /** Creates the exception for damage of this block. */
+    /** Creates an exception that reports corruption at this block's file and offset. */
     public CorruptionException corrupt(String reason) {
         return FrameLayout.corrupt(file, head, reason, null);
     }
 
-    /** Checks that the block belongs to a ledger. */
+    /** Throws unless the block's header has the expected ledger id. */
     void checkLedger(LedgerId expected) throws CorruptionException {
         if (!header.ledgerId().equals(expected)) {
             throw corrupt("the block belongs to another ledger: expected " + expected + ", found " + header.ledgerId());
         }
     }
 
-    /** Checks that the block follows a point: height, sequence, previous hash and time. */
+    /**
+     * Checks that the block continues the chain at {@code before}: height, first sequence and previous hash must match,
+     * and the timestamp must not decrease.
+     */
     public void checkFollows(LedgerPoint before) throws CorruptionException {
         follow(before);
     }
 
     /**
-     * Checks that the block follows a point: height, sequence, previous hash and time.
+     * Checks that the block continues the chain at {@code before}: height, first sequence and previous hash must match,
+     * and the timestamp must not decrease.
      *
-     * @return the point after the block, in the same segment
+     * @return the point after this block, in the same segment
      */
     LedgerPoint follow(LedgerPoint before) throws CorruptionException {
         expect("height", before.blocks(), header.height());
@@ -504,7 +540,7 @@ public final class LedgerBlock {
         return pointBehind();
     }
 
-    /** The point after the block, in the same segment. */
+    /** Returns the point after this block, in the same segment. */
     public LedgerPoint pointBehind() {
         return new LedgerPoint(
                 header.height() + 1,

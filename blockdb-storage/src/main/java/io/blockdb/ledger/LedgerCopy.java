@@ -28,25 +28,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies a ledger up to a point into another directory, then reads the copy and verifies every block, the chain, the
- * roots and the digests of values. The source may grow in the meantime.
+ * Incrementally copies a ledger up to a given point into another directory, for a snapshot backup. It reads the copy
+ * back, and verifies every block, the hash chain, the Merkle roots and the value digests. The source may grow during
+ * the copy.
  *
  * <ul>
- *   <li>The target never loses a value. So a value that was erased in the source later stays in the target.
- *   <li>What an earlier run has copied is read again, in source and target. A damaged segment of the target is
- *       replaced, but only after the whole source was found intact.
+ *   <li>The target never loses a value. A value that is erased in the source after it was copied stays in the target.
+ *   <li>The range that an earlier run copied is verified again, in both source and target. A corrupt segment of the
+ *       target is replaced, but only after the whole source has been found intact.
  *   <li>A sealed segment without salted values is never overwritten, so source and target can share it through a hard
- *       link. But one flipped bit then destroys both. So a link is made only if the disk lacks ample room, and never in
- *       place of a file of the target. A later run with ample room replaces it by a copy.
- *   <li>A packed segment reads as the bytes from which it was made, so either side may have either form. It is copied
- *       packed, also in place of what the target has of it, unless it lacks a value of that part.
- *   <li>Values may be erased in the source during the copy. For every missing value the copy must contain the entry
+ *       link. But one flipped bit then destroys both. So a link is made only if a copy would leave less than the
+ *       headroom free, and never replaces a file of the target. A later run with enough space replaces the link by a
+ *       copy.
+ *   <li>A compressed segment reads as its original bytes, so either side may have either form. It is copied in
+ *       compressed form, even over a partial copy in the target, unless it lacks a value that the partial copy has.
+ *   <li>Values may be erased in the source during the copy. For every missing value, the copy must contain the entry
  *       that erased it.
- *   <li>A segment gets its final name after it was completely written, verified and synced. After a crash the next run
- *       continues from there.
+ *   <li>A segment gets its final name only after it is completely written, synced and verified. After a crash, the next
+ *       run resumes from there.
  * </ul>
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 public final class LedgerCopy {
     private static final Logger LOG = LoggerFactory.getLogger(LedgerCopy.class);
@@ -63,32 +65,32 @@ public final class LedgerCopy {
     private final SortedMap<Long, File> files = new TreeMap<>();
     private final MissingValueCheck values = new MissingValueCheck();
 
-    /** How many values each segment of the source lacked when {@link #checkSource} read it. */
+    /** The number of missing values in each source segment, by segment number, as counted by {@link #checkSource}. */
     private final Map<Long, Long> missingInSource = new HashMap<>();
 
     /**
-     * The segments whose unpacked file stays in the target, because a copy would only take room while another backup
-     * links to it.
+     * The numbers of the segments that stay uncompressed in the target for lack of space. Another backup has a hard
+     * link to each of them, so a compressed copy would free nothing.
      */
     private final Set<Long> sharedWithBackups = new HashSet<>();
 
     private boolean targetHasPacked;
 
-    /** How a segment was handled. */
+    /** How a segment came into the target directory. */
     public enum CopyMode {
-        /** It was already complete. */
+        /** The target already had the complete segment. */
         KEPT,
-        /** It is the same file as the source's. */
+        /** The target's segment is a hard link to the source's file. */
         LINKED,
-        /** It was copied, completely or from the end of the existing part. */
+        /** The segment was copied, either completely or from the end of the part that the target already had. */
         COPIED
     }
 
     /**
      * A segment of the copy.
      *
-     * @param name its path relative to the data directory
-     * @param size its length in bytes, before it was thinned or packed
+     * @param name the segment's path relative to the data directory
+     * @param size the segment's logical length in bytes, regardless of compression and space reclamation
      */
     public record File(String name, long size, CopyMode how) {}
 
@@ -96,21 +98,23 @@ public final class LedgerCopy {
      * The result of a copy.
      *
      * @param files all segments of the copy
-     * @param unexplained sequence numbers of values that were missing or half overwritten, but that no entry of the
-     *     copy erased. The entry is after the end of the copy, so the copy must be extended
-     * @param erasedKept number of values that are still in the target although entries of the copy erased them
-     * @param shared number of segments that are the same file in source and target, by a link of this run or an earlier
-     *     one, or that stay linked to another backup for lack of room
+     * @param unexplained the sequence numbers of values that were missing or partly overwritten, but that no copied
+     *     entry erased. The erasing entry comes after the end of the copy, so the copy must be extended
+     * @param erasedKept the number of values that are still in the target although copied entries erased them
+     * @param shared the number of segments that are hard links to the source's files, from this run or an earlier one,
+     *     or that stay linked to another backup for lack of space
      */
     public record Result(List<File> files, SequenceSet unexplained, long erasedKept, int shared) {}
 
     /**
+     * Prepares a copy, which {@link #run} performs.
+     *
      * @param source the ledger directory to copy from
      * @param target the ledger directory to copy to, which must exist
-     * @param link whether segments that never change may be hard links
-     * @param diskReserve number of bytes to keep free
-     * @param headroom room is ample if a copy leaves this many bytes free above the reserve
-     * @param progress receives the numbers of processed bytes of the source
+     * @param link whether immutable segments may be hard-linked when space is short
+     * @param diskReserve the number of bytes to keep free
+     * @param headroom space counts as short if a copy would leave fewer than this many bytes free above the reserve
+     * @param progress receives each increment of processed source bytes
      */
     public LedgerCopy(
             FileSystem fileSystem,
@@ -132,13 +136,14 @@ public final class LedgerCopy {
     }
 
     /**
-     * Runs the copy. When this returns, the segments and their names are durable, and the record of a clean close has
-     * the end of the copy. A further call from that end extends the copy, and its result covers all calls.
+     * Copies the blocks between two points. On return, the segments and their names are durable, and the target's
+     * {@code HEAD} file records {@code through}. A further call from that point extends the copy, and its result covers
+     * all calls.
      *
-     * @param from an earlier run has copied everything before this point; the genesis point if it has nothing
-     * @param through the point up to which to copy, synced in the source
-     * @throws DivergedException if the target has other blocks than the source
-     * @throws CorruptionException if the source is damaged, or the copy cannot be read back
+     * @param from the point up to which an earlier run has copied the ledger; the genesis point for an empty target
+     * @param through the point up to which to copy, which must be synced in the source
+     * @throws DivergedException if the target's blocks differ from the source's
+     * @throws CorruptionException if the source is corrupt, or the copy cannot be read back
      * @throws DiskFullException if the disk has too little free space
      */
     public Result run(LedgerPoint from, LedgerPoint through) throws IOException {
@@ -177,12 +182,12 @@ public final class LedgerCopy {
         return fileSystem.isSameFile(source.resolve(name), target.resolve(name));
     }
 
-    /** Whether a copy of a segment's file would leave some bytes free above the reserve. */
-    private boolean hasRoomFor(Segment segment, long left) throws IOException {
-        return fileSystem.usableSpace(target) - diskReserve >= fileSystem.size(segment.path()) + left;
+    /** Returns whether a copy of a segment's file would leave at least {@code spareBytes} free above the reserve. */
+    private boolean hasSpaceFor(Segment segment, long spareBytes) throws IOException {
+        return fileSystem.usableSpace(target) - diskReserve >= fileSystem.size(segment.path()) + spareBytes;
     }
 
-    /** The point in a ledger directory's record of a clean close, or genesis if there is no record. */
+    /** Returns the point in a ledger directory's {@code HEAD} file, or the genesis point if there is no such file. */
     public static LedgerPoint recorded(FileSystem fileSystem, Path directory) throws IOException {
         return fileSystem.exists(directory.resolve(HeadFormat.FILE_NAME))
                 ? HeadFormat.read(fileSystem, directory)
@@ -190,7 +195,8 @@ public final class LedgerCopy {
     }
 
     /**
-     * Reads the source, and returns its erasures. The target may be the only good copy, so damage must stop the run.
+     * Verifies the source up to {@code through}, and returns its missing and erased values. Corruption aborts the run,
+     * because the target may be the only intact copy.
      */
     private MissingValueCheck checkSource(SegmentPool pool, LedgerPoint through) throws IOException {
         MissingValueCheck found = new MissingValueCheck();
@@ -202,15 +208,15 @@ public final class LedgerCopy {
                 missingInSource.put(number, seen.missing());
                 found.add(seen);
             } catch (CorruptionException e) {
-                throw sourceDamaged(e);
+                throw sourceCorrupt(e);
             }
         }
         return found;
     }
 
-    private CorruptionException sourceDamaged(CorruptionException damage) {
-        return damage.toldAs(
-                damage.reason() + ". The database is damaged, so the earlier copy was kept. Do not delete it: run"
+    private CorruptionException sourceCorrupt(CorruptionException corruption) {
+        return corruption.toldAs(
+                corruption.reason() + ". The database is damaged, so the earlier copy was kept. Do not delete it: run"
                         + " 'verify --repair --from-backup' with it. If it shares this file by a hard link, use another copy");
     }
 
@@ -219,8 +225,8 @@ public final class LedgerCopy {
     }
 
     /**
-     * Reads the target up to a point, and replaces the segments that a restore would refuse, or that {@link #renew}
-     * improves.
+     * Verifies the part of the target that an earlier run copied, up to {@code end}. Copies a segment again if a
+     * restore would reject it, or if {@link #renew} can improve it.
      */
     private void checkEarlier(SegmentPool pool, LedgerPoint end, MissingValueCheck inSource) throws IOException {
         MissingValueCheck all = new MissingValueCheck();
@@ -233,14 +239,14 @@ public final class LedgerCopy {
             boolean intact = true;
             try {
                 point = check(file, number, start, endIn(number, end), seen);
-                done(number, SegmentFile.sizeOf(fileSystem, file), CopyMode.KEPT);
+                recordSegment(number, SegmentFile.sizeOf(fileSystem, file), CopyMode.KEPT);
                 if (!seen.none()) {
                     withGaps.put(start, seen);
                 }
                 all.add(seen);
-            } catch (CorruptionException | NoSuchFileException | UnsupportedFormatException damage) {
+            } catch (CorruptionException | NoSuchFileException | UnsupportedFormatException corruption) {
                 intact = false;
-                point = mend(pool, start, end, inSource, all);
+                point = recopy(pool, start, end, inSource, all);
             }
             if (intact && number < end.place().segment()) {
                 renew(pool, start, point, seen);
@@ -250,36 +256,37 @@ public final class LedgerCopy {
         }
         for (Map.Entry<LedgerPoint, MissingValueCheck> gaps : withGaps.entrySet()) {
             if (!all.explains(gaps.getValue())) {
-                mend(pool, gaps.getKey(), end, inSource, all);
+                recopy(pool, gaps.getKey(), end, inSource, all);
             }
         }
     }
 
     /**
-     * Replaces an intact, sealed segment of the target by a copy of the source's file, if that ends a hard link or
-     * saves room.
+     * Replaces an intact, sealed segment of the target by a copy of the source's file, if that removes a hard link to
+     * the source or saves space through compression.
      *
      * @param end the point after the segment's last block
-     * @param held the values that the target's file lacks. The copy must lack no other, because the earlier backup may
-     *     have no entry that explains it
+     * @param missingInTarget the values that the target's file lacks. The new copy must lack exactly these, because the
+     *     earlier backup may not contain the erasure of any other
      */
-    private void renew(SegmentPool pool, LedgerPoint start, LedgerPoint end, MissingValueCheck held)
+    private void renew(SegmentPool pool, LedgerPoint start, LedgerPoint end, MissingValueCheck missingInTarget)
             throws IOException {
         long number = start.place().segment();
         Path file = target.resolve(SegmentFormat.fileName(number));
-        // This also deletes what an interrupted run has left, which may take the room.
+        // This also deletes the leftover of an interrupted run, which may occupy the space that the copy needs.
         Path temporary = temporary(number);
         try (Segment segment = pool.acquire(number)) {
-            if (missingInSource.getOrDefault(number, 0L) != held.missing() || !isWorthRenewing(segment, file)) {
+            if (missingInSource.getOrDefault(number, 0L) != missingInTarget.missing()
+                    || !isWorthRenewing(segment, file)) {
                 return;
             }
-            // The caller counts this segment in the progress.
+            // Report no bytes, because the caller already counts this segment as progress.
             copyBytes(segment, file, 0, segment.size(), temporary, bytes -> progress.accept(0));
             MissingValueCheck seen = new MissingValueCheck();
-            if (check(temporary, number, start, null, seen).equals(end) && seen.lacksSameValues(held)) {
+            if (check(temporary, number, start, null, seen).equals(end) && seen.lacksSameValues(missingInTarget)) {
                 SegmentReplacement.keepAccess(fileSystem, file, temporary);
                 fileSystem.rename(temporary, file);
-                done(number, segment.size(), CopyMode.COPIED);
+                recordSegment(number, segment.size(), CopyMode.COPIED);
             } else {
                 fileSystem.delete(temporary);
             }
@@ -288,23 +295,26 @@ public final class LedgerCopy {
 
     private boolean isWorthRenewing(Segment segment, Path file) throws IOException {
         if (isShared(segment.number())) {
-            return hasRoomFor(segment, headroom);
+            return hasSpaceFor(segment, headroom);
         }
-        try (SegmentFile held = SegmentFile.open(fileSystem, file)) {
-            if (held.isPacked() || !segment.file().isPacked()) {
+        try (SegmentFile targetFile = SegmentFile.open(fileSystem, file)) {
+            if (targetFile.isPacked() || !segment.file().isPacked()) {
                 return false;
             }
         }
-        if (!hasRoomFor(segment, headroom) && fileSystem.hasOtherNames(file)) {
+        if (!hasSpaceFor(segment, headroom) && fileSystem.hasOtherNames(file)) {
             sharedWithBackups.add(segment.number());
             return false;
         }
-        // The packed copy frees more than it takes.
-        return hasRoomFor(segment, 0);
+        // The compressed copy frees more space than it takes, so it needs no headroom.
+        return hasSpaceFor(segment, 0);
     }
 
-    /** Writes a new file, because the old one may be a link to a file of the source. Returns where its blocks end. */
-    private LedgerPoint mend(
+    /**
+     * Copies a missing or corrupt segment of the target again, and returns the point after its last block. Writes a new
+     * file instead of overwriting the old one, which may be a hard link to the source's.
+     */
+    private LedgerPoint recopy(
             SegmentPool pool, LedgerPoint start, LedgerPoint last, MissingValueCheck inSource, MissingValueCheck all)
             throws IOException {
         long number = start.place().segment();
@@ -318,18 +328,18 @@ public final class LedgerCopy {
             LedgerPoint reached = check(temporary, number, start, end, seen);
             if (!inSource.explains(seen)) {
                 fileSystem.delete(temporary);
-                throw sourceDamaged(
+                throw sourceCorrupt(
                         new CorruptionException(segment.name(), 0, 0, "a value is missing, but no entry erases it"));
             }
             fileSystem.rename(temporary, file);
             LOG.warn("{} was missing or damaged, and was copied again", file);
-            done(number, length, CopyMode.COPIED);
+            recordSegment(number, length, CopyMode.COPIED);
             all.add(seen);
             return reached;
         }
     }
 
-    /** A free name for a segment that is being written. */
+    /** Returns the temporary path under which a segment is written, after deleting any file that is left there. */
     private Path temporary(long number) throws IOException {
         Path temporary = target.resolve(SegmentFormat.fileName(number) + TEMPORARY);
         if (fileSystem.exists(temporary)) {
@@ -338,7 +348,7 @@ public final class LedgerCopy {
         return temporary;
     }
 
-    private void done(long number, long size, CopyMode how) {
+    private void recordSegment(long number, long size, CopyMode how) {
         File before = files.get(number);
         files.put(
                 number,
@@ -346,46 +356,53 @@ public final class LedgerCopy {
     }
 
     /**
-     * Copies a segment, starting at a point.
+     * Copies and verifies one segment from {@code start} on, reusing any valid prefix that the target already has.
      *
-     * @param end the end of the copy, or null for the segment's seal
-     * @return the point after its last block
+     * @param end the point at which the copy ends, or null to copy the segment including its seal
+     * @return the point after the last copied block
      */
     private LedgerPoint copy(Segment segment, LedgerPoint start, @Nullable LedgerPoint end) throws IOException {
         Path file = target.resolve(SegmentFormat.fileName(segment.number()));
         long endOffset = end == null ? segment.size() : end.place().offset();
-        ValidPrefix held = held(file, segment.number(), start, end);
-        checkSame(segment, held.point());
-        if (held.whole()) {
+        ValidPrefix targetPrefix = validPrefix(file, segment.number(), start, end);
+        checkSame(segment, targetPrefix.point());
+        if (targetPrefix.whole()) {
             progress.accept(endOffset);
-            done(segment.number(), endOffset, CopyMode.KEPT);
-            return held.point();
+            recordSegment(segment.number(), endOffset, CopyMode.KEPT);
+            return targetPrefix.point();
         }
         Path temporary = temporary(segment.number());
         boolean packed = end == null && segment.file().isPacked();
-        long heldLength = held.point().place().offset();
+        long prefixLength = targetPrefix.point().place().offset();
         boolean linked = link
                 && end == null
                 && !fileSystem.exists(file)
-                && !hasRoomFor(segment, headroom)
+                && !hasSpaceFor(segment, headroom)
                 && !holdsSaltedValues(segment)
                 && fileSystem.link(segment.path(), temporary);
         if (linked) {
             progress.accept(endOffset);
         } else {
-            copyBytes(segment, file, packed ? 0 : heldLength, endOffset, temporary, progress);
+            copyBytes(segment, file, packed ? 0 : prefixLength, endOffset, temporary, progress);
         }
-        if (packed && heldLength > SegmentFormat.HEADER_LENGTH && !hasAllValues(temporary, segment, held.point())) {
-            // If this run breaks off, the earlier backup has no entry that explains the missing value.
-            copyBytes(segment, file, heldLength, endOffset, temporary(segment.number()), progress);
+        if (packed
+                && prefixLength > SegmentFormat.HEADER_LENGTH
+                && !hasAllValues(temporary, segment, targetPrefix.point())) {
+            // The compressed file lacks a value of the target's prefix, so keep that prefix and copy the rest
+            // uncompressed. Otherwise, if this run is interrupted, the earlier backup would lack a value without
+            // containing its erasure.
+            copyBytes(segment, file, prefixLength, endOffset, temporary(segment.number()), progress);
         }
         LedgerPoint reached = check(temporary, segment.number(), start, end, values);
         fileSystem.rename(temporary, file);
-        done(segment.number(), endOffset, linked ? CopyMode.LINKED : CopyMode.COPIED);
+        recordSegment(segment.number(), endOffset, linked ? CopyMode.LINKED : CopyMode.COPIED);
         return reached;
     }
 
-    /** Checks the copy of a segment from its first block up to a point. */
+    /**
+     * Verifies the copy of a segment from its first block up to {@code end}, and returns whether no value is missing
+     * there.
+     */
     private boolean hasAllValues(Path copy, Segment original, LedgerPoint end) throws IOException {
         MissingValueCheck seen = new MissingValueCheck();
         check(copy, original.number(), original.header().start(0), end, seen);
@@ -393,29 +410,30 @@ public final class LedgerCopy {
     }
 
     /**
-     * The valid part of a segment in the target.
+     * The valid prefix of a segment that the target already has.
      *
-     * @param point the end of the valid part
-     * @param whole whether the segment is complete
+     * @param point the end of the prefix
+     * @param whole whether the prefix is everything that is to be copied of the segment
      */
     private record ValidPrefix(LedgerPoint point, boolean whole) {}
 
-    private ValidPrefix held(Path file, long number, LedgerPoint start, @Nullable LedgerPoint end) throws IOException {
+    private ValidPrefix validPrefix(Path file, long number, LedgerPoint start, @Nullable LedgerPoint end)
+            throws IOException {
         if (!fileSystem.exists(file)) {
             return new ValidPrefix(start, false);
         }
         try (Segment segment = openInTarget(file, number)) {
             MissingValueCheck seen = new MissingValueCheck();
-            SegmentScanner walk = new SegmentScanner(segment, ledgerId, start, endOffset(end), seen);
+            SegmentScanner scanner = new SegmentScanner(segment, ledgerId, start, endOffset(end), seen);
             LedgerPoint good = start;
             try {
-                while (walk.next() != null && seen.none()) {
-                    good = walk.point();
+                while (scanner.next() != null && seen.none()) {
+                    good = scanner.point();
                 }
             } catch (CorruptionException e) {
                 LOG.warn("{} is valid up to block {} and is copied from there on: {}", file, good.blocks() - 1, e);
             }
-            boolean whole = good.equals(walk.point()) && (end == null ? walk.sealed() : good.equals(end));
+            boolean whole = good.equals(scanner.point()) && (end == null ? scanner.sealed() : good.equals(end));
             if (whole) {
                 values.add(seen);
             }
@@ -446,19 +464,19 @@ public final class LedgerCopy {
 
     private LedgerPoint check(Segment segment, LedgerPoint start, @Nullable LedgerPoint end, MissingValueCheck seen)
             throws IOException {
-        SegmentScanner walk = new SegmentScanner(segment, ledgerId, start, endOffset(end), seen).toEnd();
-        if (end == null ? !walk.sealed() : !walk.point().equals(end)) {
+        SegmentScanner scanner = new SegmentScanner(segment, ledgerId, start, endOffset(end), seen).toEnd();
+        if (end == null ? !scanner.sealed() : !scanner.point().equals(end)) {
             throw new CorruptionException(
                     segment.name(),
-                    walk.point().place().offset(),
+                    scanner.point().place().offset(),
                     0,
-                    "it ends after block " + (walk.point().blocks() - 1)
+                    "it ends after block " + (scanner.point().blocks() - 1)
                             + (end == null ? ", without a seal" : ", expected " + end));
         }
-        return walk.point();
+        return scanner.point();
     }
 
-    /** Whether a sealed segment has a value with a salt, which can be erased. */
+    /** Returns whether a sealed segment has a salted value, which an erasure could overwrite. */
     private static boolean holdsSaltedValues(Segment segment) throws IOException {
         SegmentReader reader = new SegmentReader(segment, SegmentReader.WINDOW);
         long offset = SegmentFormat.HEADER_LENGTH;
@@ -472,9 +490,10 @@ public final class LedgerCopy {
         return false;
     }
 
-    private void copyBytes(Segment segment, Path held, long heldLength, long length, Path temporary, LongConsumer read)
+    private void copyBytes(
+            Segment segment, Path existing, long prefixLength, long length, Path temporary, LongConsumer read)
             throws IOException {
-        long kept = heldLength > SegmentFormat.HEADER_LENGTH && fileSystem.exists(held) ? heldLength : 0;
+        long kept = prefixLength > SegmentFormat.HEADER_LENGTH && fileSystem.exists(existing) ? prefixLength : 0;
         boolean compact = kept == 0 && segment.file().isRewritten() && length == segment.size();
         long needed = compact ? fileSystem.size(segment.path()) : length;
         long usable = fileSystem.usableSpace(target, diskReserve + needed);
@@ -483,8 +502,8 @@ public final class LedgerCopy {
         }
         try (WritableFile out = fileSystem.create(temporary)) {
             if (kept > 0) {
-                try (ReadableFile before = SegmentFile.open(fileSystem, held)) {
-                    copyRange(before::read, held.toString(), 0, kept, out, read);
+                try (ReadableFile before = SegmentFile.open(fileSystem, existing)) {
+                    copyRange(before::read, existing.toString(), 0, kept, out, read);
                 }
             }
             if (compact) {
@@ -516,7 +535,10 @@ public final class LedgerCopy {
         }
     }
 
-    /** Checks that the source has the same block before a point as the target, at the same location. */
+    /**
+     * Throws {@link DivergedException} unless the source's segment has a block that ends exactly at {@code point}, a
+     * point of the target.
+     */
     private void checkSame(Segment segment, LedgerPoint point) throws IOException {
         if (point.place().offset() == SegmentFormat.HEADER_LENGTH) {
             return;

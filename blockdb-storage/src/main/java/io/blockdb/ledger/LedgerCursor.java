@@ -7,23 +7,21 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads blocks in order from a point of the ledger on, and checks that each follows the previous one: height, sequence,
- * previous hash, ledger and time. Continues across segments.
+ * Reads the ledger's blocks sequentially from a given point, across segments. Checks that each block continues the
+ * chain: its height, sequence, previous hash, ledger id and timestamp.
  *
- * <p>Threading: one thread at a time; writers may append at the same time.
+ * <p>Threading: not thread-safe. Blocks may be appended concurrently.
  */
 public final class LedgerCursor implements Closeable {
     private final SegmentPool pool;
     /** The height at which reading ends, exclusive. */
     private final long endHeight;
 
-    /** The erased values, which are removed from the blocks; null to return the blocks unchanged. */
+    /** The erased values to blank in the returned blocks, or null to return the blocks unchanged. */
     private final @Nullable ErasedValues erased;
 
-    /**
-     * The damage at {@link #endHeight}, if the ledger continues there and this cursor must report it; otherwise null.
-     */
-    private final @Nullable CorruptionException damage;
+    /** The corruption to throw on reaching {@link #endHeight}, or null to end normally there. */
+    private final @Nullable CorruptionException corruption;
 
     private LedgerPoint point;
     private final CurrentSegmentReader reader = new CurrentSegmentReader(this::open);
@@ -32,40 +30,41 @@ public final class LedgerCursor implements Closeable {
     private long valuesCheckedFrom = Long.MAX_VALUE;
     private int window = SegmentReader.WINDOW;
 
-    /** The offset in the current segment up to which a replay has unpacked it. */
-    private long unpackedTo;
+    /** The offset up to which the current segment has been decompressed in advance during a replay. */
+    private long decompressedTo;
 
     LedgerCursor(
             SegmentPool pool,
             LedgerPoint start,
             @Nullable LedgerPoint end,
             @Nullable ErasedValues erased,
-            @Nullable CorruptionException damage) {
+            @Nullable CorruptionException corruption) {
         this.pool = pool;
         this.point = start;
         this.endHeight = end == null ? 0 : end.blocks();
         this.erased = erased;
-        this.damage = damage;
+        this.corruption = corruption;
     }
 
     /**
-     * Makes the cursor bypass the system's cache if the file system allows that, so that it returns what is on the
-     * disk. The blocks to read must be synced.
+     * Makes the cursor bypass the page cache if the file system allows that, so that it returns what is really on disk.
+     * The blocks to be read must be synced.
      */
     public LedgerCursor fromDisk() {
         fromDisk = true;
         return this;
     }
 
-    /** Makes the cursor use a small read window, which is faster for one or two blocks. */
+    /** Makes the cursor use a small read buffer, which is faster for one or two blocks. */
     public LedgerCursor fewBlocks() {
         window = SegmentReader.SMALL_WINDOW;
         return this;
     }
 
     /**
-     * Makes the cursor verify the checksums of all values without a salt, from a height on. Earlier blocks may lack the
-     * values that have their own frames, because the index needs only their places.
+     * Configures the cursor for replay at startup. From {@code height} on, it verifies the checksums of all unsalted
+     * values. Earlier blocks may lack the values that have their own frames, because the index needs only their
+     * locations.
      */
     LedgerCursor replayingWithChecksFrom(long height) {
         replaying = true;
@@ -73,7 +72,7 @@ public final class LedgerCursor implements Closeable {
         return this;
     }
 
-    /** The point after the last block read. */
+    /** Returns the point after the last block that was read. */
     public LedgerPoint point() {
         return point;
     }
@@ -81,22 +80,23 @@ public final class LedgerCursor implements Closeable {
     /**
      * Reads the next block, or returns null at the end.
      *
-     * @throws CorruptionException if a block is damaged, missing or does not follow the previous one
+     * @throws CorruptionException if the block is corrupt, missing, or does not follow the previous one
      */
     public @Nullable LedgerBlock next() throws IOException {
         if (point.blocks() >= endHeight) {
-            CorruptionException behind = damage;
-            if (behind != null) {
-                throw behind.toldAs(behind.reason());
+            CorruptionException atEnd = corruption;
+            if (atEnd != null) {
+                throw atEnd.toldAs(atEnd.reason());
             }
             return null;
         }
         for (; ; ) {
             SegmentReader frames = readerOf(point.place().segment());
             long offset = point.place().offset();
-            if (replaying && offset >= unpackedTo) {
-                // An open waits for the replay, and unpacking costs about as much as the rest of it.
-                unpackedTo = frames.segment().file().unpackAhead(offset);
+            if (replaying && offset >= decompressedTo) {
+                // Decompress ahead in parallel. Startup waits for the replay, and decompression is about half of its
+                // cost.
+                decompressedTo = frames.segment().file().unpackAhead(offset);
             }
             switch (frames.kindAt(offset)) {
                 case BLOCK -> {
@@ -135,10 +135,13 @@ public final class LedgerCursor implements Closeable {
         long next = before.fileNumber() + 1;
         SegmentPool.checkFollows(readerOf(next).segment(), before, point);
         point = point.movedTo(Segment.beginOf(next));
-        unpackedTo = 0;
+        decompressedTo = 0;
     }
 
-    /** Checks that a segment ends directly after its seal. This must be the case if another segment follows. */
+    /**
+     * Checks that a segment's length is {@code end}, the offset after its seal. This must hold for every segment that
+     * has a successor.
+     */
     static void checkEndsAt(Segment segment, long end) throws IOException {
         long size = segment.size();
         if (size != end) {
@@ -150,7 +153,7 @@ public final class LedgerCursor implements Closeable {
         }
     }
 
-    /** Checks a seal against the point where it was found. */
+    /** Checks that a seal's counts, heights and hash match a segment whose blocks end at {@code point}. */
     static void checkSeal(Segment segment, SegmentFormat.Seal seal, long offset, LedgerPoint point)
             throws CorruptionException {
         SegmentFormat.Seal expected = segment.header().sealAt(point);

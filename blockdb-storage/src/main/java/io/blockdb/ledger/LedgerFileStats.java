@@ -14,19 +14,22 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Statistics about the ledger's files and their growth. They are based on file sizes, headers and a sample of the
- * frames, so the time does not depend on the size of the ledger.
+ * Computes statistics about the ledger's segment files and their growth. It reads only file sizes, headers and a sample
+ * of the frames, and never scans the whole ledger.
  *
- * <p>Threading: any thread, concurrently with the committer.
+ * <p>Threading: thread-safe, and may run concurrently with appends.
  */
 public final class LedgerFileStats {
-    /** Number of segments that are sampled, evenly distributed. */
+    /** The approximate number of evenly spaced segments that {@link #valueShare} samples. */
     private static final int SAMPLED_SEGMENTS = 16;
 
-    /** Number of bytes that are sampled at the start of each of them. */
+    /** The number of bytes that {@link #valueShare} samples at the start of an uncompressed segment. */
     private static final long SAMPLED_BYTES = 1 << 20;
 
-    /** Fewer of a packed one, because they must be unpacked and hashed. */
+    /**
+     * The number of bytes that {@link #valueShare} samples in a compressed segment. The sample is small, because it
+     * must be decompressed and hashed.
+     */
     private static final long SAMPLED_PACKED_BYTES = 64 << 10;
 
     private final FileSystem fileSystem;
@@ -41,12 +44,12 @@ public final class LedgerFileStats {
         this.head = head;
     }
 
-    /** Number of segments. */
+    /** Returns the number of segments, which is also the number of the last one. */
     public long segments() {
         return pool.last();
     }
 
-    /** Total size of all segments in bytes. */
+    /** Returns the total length of all segment files on disk, in bytes. */
     public long bytes() throws IOException {
         long size = 0;
         for (long number = 1; number <= pool.last(); number++) {
@@ -55,7 +58,10 @@ public final class LedgerFileStats {
         return size;
     }
 
-    /** How many bytes a reader of all segments gets, with the zeros that thin files leave out. */
+    /**
+     * Returns the total logical length of all segments in bytes, as if none were compressed or had its erased space
+     * reclaimed.
+     */
     public long bytesToRead() throws IOException {
         long size = 0;
         for (long number = 1; number <= pool.last(); number++) {
@@ -64,25 +70,32 @@ public final class LedgerFileStats {
         return size;
     }
 
-    /** The file of a segment. */
+    /** Returns the path of the segment with this number. */
     public Path path(long number) {
         return directory.resolve(SegmentFormat.fileName(number));
     }
 
-    /** Calls {@link SegmentReplacement#install} for a segment with erasable values, and closes its old file. */
+    /**
+     * Replaces a segment that has erasable values by its prepared replacement, and closes the old file.
+     *
+     * @param undecided called if the rename could not be synced, as in {@link SegmentReplacement#install}
+     */
     public void install(long number, SegmentReplacement replacement, Consumer<IOException> undecided)
             throws IOException {
         pool.install(number, replacement, true, undecided);
     }
 
-    /** The sequence with which a segment begins; {@link Long#MAX_VALUE} after the last one. */
+    /**
+     * Returns the sequence number of a segment's first entry, or {@link Long#MAX_VALUE} if {@code number} is beyond the
+     * last segment.
+     */
     public long firstSequence(long number) throws IOException {
         return number > pool.last() ? Long.MAX_VALUE : pool.header(number).firstSequence();
     }
 
     /**
-     * The fraction of the ledger that consists of stored values, from 0 to 1. The rest is keys, digests, headers and
-     * checksums. The result is exact for a ledger with one small segment, otherwise an estimate.
+     * Returns the fraction of the ledger's bytes that are stored values, from 0 to 1. The remainder is keys, digests,
+     * headers and checksums. The result is exact for a ledger with one small segment, and otherwise an estimate.
      */
     public double valueShare() throws IOException {
         LedgerPoint end = head.get();
@@ -110,25 +123,28 @@ public final class LedgerFileStats {
         return all == 0 ? 0 : (double) values / all;
     }
 
-    /** The time of the first block, in microseconds since the Unix epoch; {@link Long#MAX_VALUE} if there is none. */
+    /**
+     * Returns the timestamp of the first block in microseconds since the Unix epoch, or {@link Long#MAX_VALUE} if the
+     * ledger is empty.
+     */
     public long begunAt() throws IOException {
         LedgerPoint end = head.get();
         return end == null ? Long.MAX_VALUE : begunAt(1, end);
     }
 
     /**
-     * How many bytes the blocks take that were written from one time to the next. A thin file counts evenly for all its
-     * blocks. The ledger must have a block.
+     * Estimates the disk space of the blocks written in each interval between consecutive {@code times}. Savings from
+     * compression and space reclamation are spread evenly over a segment's blocks. The ledger must not be empty.
      *
-     * @param times in ascending order, in microseconds since the Unix epoch
-     * @return one number fewer than there are times
+     * @param times the interval boundaries in ascending order, in microseconds since the Unix epoch
+     * @return the bytes for each interval, so one element fewer than {@code times}
      */
     public long[] bytesBetween(long[] times) throws IOException {
         LedgerPoint end = Objects.requireNonNull(head.get());
         long[] bytes = new long[times.length - 1];
-        BlockPlace from = placeAt(times[0], end);
+        BlockPlace from = locationAt(times[0], end);
         for (int i = 0; i < bytes.length; i++) {
-            BlockPlace to = placeAt(times[i + 1], end);
+            BlockPlace to = locationAt(times[i + 1], end);
             bytes[i] = storedBefore(to, end) - storedBefore(from, end);
             for (long number = from.segment(); number < to.segment(); number++) {
                 bytes[i] += fileSystem.size(path(number));
@@ -138,8 +154,11 @@ public final class LedgerFileStats {
         return bytes;
     }
 
-    /** The place of the first block that is not older than a time, or the end. */
-    private BlockPlace placeAt(long micros, LedgerPoint end) throws IOException {
+    /**
+     * Returns the location of the first block whose timestamp is at least {@code micros}, or that of {@code end} if
+     * there is none. Uses binary search.
+     */
+    private BlockPlace locationAt(long micros, LedgerPoint end) throws IOException {
         if (end.timestamp() < micros) {
             return end.place();
         }
@@ -163,23 +182,32 @@ public final class LedgerFileStats {
         return new BlockLookup(pool, null).atHeight(end, height, SegmentReader::bodyAt);
     }
 
-    /** The part of a segment's file that stands for the blocks before a place. */
-    private long storedBefore(BlockPlace place, LedgerPoint end) throws IOException {
-        if (place.segment() == end.place().segment()) {
-            return Math.round(place.offset() * expectedShare(place.segment()));
+    /**
+     * Estimates how many bytes of a segment's file store the blocks before {@code location}. For the last segment,
+     * assumes the compression that it will get.
+     */
+    private long storedBefore(BlockPlace location, LedgerPoint end) throws IOException {
+        if (location.segment() == end.place().segment()) {
+            return Math.round(location.offset() * expectedShare(location.segment()));
         }
-        try (Segment segment = pool.acquire(place.segment())) {
-            return Math.round((double) place.offset() / segment.size() * fileSystem.size(segment.path()));
+        try (Segment segment = pool.acquire(location.segment())) {
+            return Math.round((double) location.offset() / segment.size() * fileSystem.size(segment.path()));
         }
     }
 
-    /** What is left of {@link #bytes} once the last segment is packed. {@link #bytesBetween} expects that too. */
+    /**
+     * Estimates the ledger's size once its last segment is compressed, given {@code bytes}, the current result of
+     * {@link #bytes()}. {@link #bytesBetween} makes the same assumption.
+     */
     public long settledBytes(long bytes) throws IOException {
         long last = pool.last();
         return last < 2 ? bytes : bytes - Math.round(fileSystem.size(path(last)) * (1 - expectedShare(last)));
     }
 
-    /** The part of its size that a segment will keep, judged by the one before it. */
+    /**
+     * Estimates the fraction of its size that a segment will keep after compression, from the previous segment's ratio.
+     * Returns 1 if compression is off, or there is no compressed previous segment.
+     */
     private double expectedShare(long number) throws IOException {
         if (number < 2 || !PackingMark.PACKING.isIn(fileSystem, directory)) {
             return 1;
@@ -189,7 +217,10 @@ public final class LedgerFileStats {
         }
     }
 
-    /** Time of a segment's first block. */
+    /**
+     * Returns the timestamp of a segment's first block in microseconds since the Unix epoch, or that of {@code end} if
+     * the segment is still empty.
+     */
     private long begunAt(long number, LedgerPoint end) throws IOException {
         try (Segment segment = pool.acquire(number)) {
             if (number == end.place().segment() && end.place().offset() <= SegmentFormat.HEADER_LENGTH) {

@@ -1,13 +1,13 @@
 package io.blockdb.ledger;
 
 /**
- * How a ledger is written and read.
+ * The settings with which a {@link Ledger} is opened.
  *
- * @param segmentSize maximum size of a segment in bytes; a larger frame gets its own segment
- * @param inlineValueLimit values with more bytes get their own frames
- * @param openSegmentsMax maximum number of segments kept open for reading
- * @param diskReserve number of bytes to keep free on the file system; appends that would leave less are refused
- * @param readOnly whether the ledger is opened without changing a byte
+ * @param segmentSize the maximum size of a segment in bytes; a larger frame gets its own segment
+ * @param inlineValueLimit values with more bytes than this get their own frames
+ * @param openSegmentsMax the maximum number of segments kept open for reading
+ * @param diskReserve the number of bytes to keep free on the file system; appends that would leave fewer are rejected
+ * @param readOnly whether the ledger is opened without modifying any file
  */
 public record LedgerOptions(
         long segmentSize, int inlineValueLimit, int openSegmentsMax, long diskReserve, boolean readOnly) {}

@@ -13,27 +13,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks and repairs the end of the ledger when it is opened.
+ * Performs crash recovery when a ledger is opened: finds the end of the ledger, validates it, and truncates any torn
+ * write.
  *
  * <ol>
  *   <li>Segments are numbered from 1 without gaps. A segment is sealed and synced before the next one is created, so
  *       every segment except the last must end with its seal.
  *   <li>A last segment without a valid header contains no frame, because the header is synced first. It is moved to
  *       quarantine. The same happens to a first segment without a valid block 0; the ledger is then empty.
- *   <li>Points that are known to be synced (from the record of a clean close and the manifest) must exist: the block
- *       that ends at each point is read and compared. The ledger must also have at least as many blocks as were signed,
- *       because blocks are synced before they are signed.
- *   <li>{@link TailScan} finds the end. A torn tail is copied to quarantine, synced there, and then removed from the
- *       segment. If the caller reads all blocks after its known point anyway, the scan skips most of those that are
- *       known to be synced, and the caller finds any damage in them.
- *   <li>Frames that are not known to be synced are written again to the same place and synced. The same is done for the
- *       seal of the last segment. This is necessary because after a failed sync the system treats unwritten pages as
- *       clean, so neither another sync nor reading them proves that they are on disk.
+ *   <li>The points that the {@code HEAD} file and the manifest record as synced must exist: the block that ends at each
+ *       point is read and compared. The ledger must also contain all signed blocks, because blocks are synced before
+ *       they are signed.
+ *   <li>{@link TailScan} finds the end. A torn tail is copied to quarantine, synced there, and then truncated. If the
+ *       caller is going to replay all blocks after its known point, the scan skips most of those that are known to be
+ *       synced, and the replay detects any corruption in them.
+ *   <li>Frames that are not known to be synced are rewritten in place and synced, as is the seal of the last segment.
+ *       After a failed fsync, the operating system treats unwritten pages as clean, so neither another fsync nor
+ *       reading them proves that they are on disk.
  * </ol>
  *
- * <p>In read-only mode nothing is changed, and another process may append at the same time. So an unreadable end is
- * either torn or being written. Evidence of a longer ledger may be newer than what was read. Therefore damage counts
- * only if a second run finds it at the same place. A damaged ledger can be read up to the damage.
+ * <p>In read-only mode nothing is modified, and another process may append concurrently. An unreadable end may then be
+ * a write in progress, and evidence of a longer ledger may be newer than the data that was read. So corruption is
+ * reported only if a second attempt finds it at the same location. A corrupt ledger can be read up to the corruption.
  */
 final class LedgerRecovery {
     private final FileSystem fileSystem;
@@ -44,7 +45,10 @@ final class LedgerRecovery {
     private final TailRepair repair;
     private final SegmentPool pool;
 
-    /** Points that are known to be synced. */
+    /**
+     * The points up to which the ledger is known to have been synced: the one in the {@code HEAD} file, and the
+     * caller's.
+     */
     private final List<LedgerPoint> evidence = new ArrayList<>();
 
     private final SignedEvidence signed;
@@ -70,19 +74,18 @@ final class LedgerRecovery {
     }
 
     /**
-     * The state of the ledger.
+     * The state of the ledger after recovery.
      *
-     * @param end the point after the last block, null if there is no block
-     * @param durableBlocks number of blocks known to be synced
+     * @param end the point after the last block, or null if the ledger is empty
+     * @param durableBlocks the number of blocks known to be synced
      * @param checkedFrom the height from which all blocks are hashed and their chain is checked
-     * @param skipped whether recovery has left a part of that check to its caller
-     * @param lastSegment number of the last segment, 0 if there is none
+     * @param skipped whether recovery has left a part of that check to its caller's replay
+     * @param lastSegment the number of the last segment, or 0 if there is none
      * @param sealed whether the last segment is sealed
-     * @param clean whether the ledger ends where the last clean close recorded it
-     * @param damage the damage after the readable part, in read-only mode; otherwise null
-     * @param unfinished in read-only mode, why the data after the end cannot be read: it is torn or being written; null
-     *     if there is none
-     * @param notes what recovery found and did, one sentence each
+     * @param clean whether the ledger ends where its {@code HEAD} file says, without a torn write
+     * @param damage in read-only mode, the corruption after the readable part; otherwise null
+     * @param unfinished in read-only mode, a message about a torn or ongoing write after the end; null if there is none
+     * @param notes messages about what recovery found and did, one sentence each
      */
     record RecoveryResult(
             @Nullable LedgerPoint end,
@@ -97,11 +100,11 @@ final class LedgerRecovery {
             List<String> notes) {}
 
     /**
-     * Checks the ledger and, unless read-only, repairs its end.
+     * Validates the end of the ledger and, unless {@code readOnly} is set, repairs it.
      *
-     * @param maySkip whether the caller checks all blocks after {@code known}
-     * @param known a point of the ledger that another source knows to be synced, or null
-     * @param signed the minimum length of the ledger, known from a signature
+     * @param maySkip whether recovery may skip synced blocks, because the caller checks all blocks after {@code known}
+     * @param known a point up to which the ledger is known to be synced, or null
+     * @param signed supplies the number of signed blocks, which the ledger must contain
      */
     static RecoveryResult run(
             FileSystem fileSystem,
@@ -125,11 +128,12 @@ final class LedgerRecovery {
                         throw e;
                     }
                     if (before != null && before.isAt(e)) {
-                        return recovery.beforeDamage(e);
+                        return recovery.readablePart(e);
                     }
                     before = e;
                 } catch (NoSuchFileException e) {
-                    // A writer that opens the ledger removes a last segment without a header.
+                    // A writer that opens the ledger concurrently may delete a last segment that has no header. So a
+                    // reader retries once for each missing file.
                     String file = String.valueOf(e.getMessage());
                     if (!readOnly || file.equals(missing)) {
                         throw e;
@@ -150,9 +154,9 @@ final class LedgerRecovery {
         for (LedgerPoint point : evidence) {
             durable = Math.max(durable, point.blocks());
         }
-        CorruptionException headless = last == 0 ? null : headerProblem();
-        if (headless != null) {
-            return withoutLast(headless, durable);
+        CorruptionException headerError = last == 0 ? null : headerProblem();
+        if (headerError != null) {
+            return dropLastSegment(headerError, durable);
         }
         if (last > 0) {
             return scanLast(durable);
@@ -215,25 +219,25 @@ final class LedgerRecovery {
     }
 
     /**
-     * Handles a last segment without a valid header: moves it to quarantine, unless there is evidence that it contained
-     * blocks.
+     * Recovers a ledger whose last segment has no valid header, by moving that segment to quarantine (or ignoring it,
+     * in read-only mode). Throws {@code headerError} instead if there is evidence that the segment contained blocks.
      */
-    private RecoveryResult withoutLast(CorruptionException headless, long durable) throws IOException {
+    private RecoveryResult dropLastSegment(CorruptionException headerError, long durable) throws IOException {
         Path path = directory.resolve(SegmentFormat.fileName(last));
         if (holdsFrames(path)) {
-            throw headless;
+            throw headerError;
         }
         LedgerPoint end = last == 1 ? null : endOfSealed(last - 1);
         long blocks = end == null ? 0 : end.blocks();
         if (durable > blocks || signed.beyond(blocks) > blocks) {
-            throw headless;
+            throw headerError;
         }
         checkEvidence(last - 1);
         if (readOnly) {
-            unfinished = "The last segment has no valid header and no block: " + headless.getMessage();
+            unfinished = "The last segment has no valid header and no block: " + headerError.getMessage();
         } else {
             notes.add("The last segment had no valid header and no block, and was moved to quarantine: "
-                    + headless.getMessage());
+                    + headerError.getMessage());
             repair.remove(path, true);
         }
         last--;
@@ -299,8 +303,9 @@ final class LedgerRecovery {
     }
 
     /**
-     * The signed evidence. In read-only mode also the newest record of the ledger's end: a writer makes one before it
-     * overwrites an erased value, which looks like a torn write while it happens.
+     * Returns the number of blocks that are known to be synced according to signatures, as
+     * {@link SignedEvidence#beyond} does. In read-only mode, also rereads the {@code HEAD} file. A writer updates that
+     * file before it overwrites an erased value, which meanwhile looks like a torn write.
      */
     private long evidenceBeyond(long blocks) throws IOException {
         long beyond = signed.beyond(blocks);
@@ -308,13 +313,13 @@ final class LedgerRecovery {
             try {
                 return Math.max(beyond, HeadFormat.read(fileSystem, directory).blocks());
             } catch (CorruptionException e) {
-                return beyond; // Noted when the record was read first.
+                return beyond; // readRecord() reports a corrupt HEAD file.
             }
         }
         return beyond;
     }
 
-    /** The point at the start of a segment, checked against the end of the previous one. */
+    /** Returns the point at the start of a segment, after checking that the segment follows the previous one. */
     private LedgerPoint beginOf(Segment segment) throws IOException {
         long number = segment.number();
         if (number == 1) {
@@ -325,7 +330,10 @@ final class LedgerRecovery {
         return end.movedTo(Segment.beginOf(number));
     }
 
-    /** The point at the end of a segment that has a successor, before the seal. The segment must end with the seal. */
+    /**
+     * Returns the point after the last block of a segment that has a successor. Throws unless the segment ends with a
+     * matching seal.
+     */
     private LedgerPoint endOfSealed(long number) throws IOException {
         try (Segment segment = pool.acquire(number)) {
             try {
@@ -334,20 +342,20 @@ final class LedgerRecovery {
                     throw new CorruptionException(segment.name(), 0, 0, "the segment is truncated");
                 }
                 SegmentFormat.Seal seal = new SegmentReader(segment, SegmentReader.SMALL_WINDOW).sealAt(offset);
-                LedgerPoint end = pointBehindBlock(segment, offset);
+                LedgerPoint end = pointAfterBlock(segment, offset);
                 LedgerCursor.checkSeal(segment, seal, offset, end);
                 return end;
             } catch (CorruptionException e) {
-                throw closer(segment, e);
+                throw earliestCorruption(segment, e);
             }
         }
     }
 
     /**
-     * Finds the first bad block of a segment in which damage was found. The place where the damage was noticed may be
-     * much later.
+     * Returns the earliest corruption in a segment in which {@code e} was detected. The first corrupt block may be long
+     * before the offset of {@code e}.
      */
-    private CorruptionException closer(Segment segment, CorruptionException e) throws IOException {
+    private CorruptionException earliestCorruption(Segment segment, CorruptionException e) throws IOException {
         CorruptionException bad =
                 new TailScan(segment, beginOf(segment), 0).readablePrefix().bad();
         if (bad == null || bad.offset() >= e.offset()) {
@@ -357,22 +365,21 @@ final class LedgerRecovery {
                 + e.reason() + ")");
     }
 
-    private static LedgerPoint pointBehindBlock(Segment segment, long end) throws IOException {
+    private static LedgerPoint pointAfterBlock(Segment segment, long end) throws IOException {
         LedgerBlock block = new SegmentReader(segment, SegmentReader.SMALL_WINDOW).blockEndingAt(end);
         if (block == null) {
             throw new CorruptionException(
                     segment.name(), end, 0, "no valid block ends here, but one was known to be on disk");
         }
-        // Salted values are skipped, because they may be partly erased. That is unknown before the entries are read.
+        // Skip salted values. They may be partly erased, which is unknown until the _erasures entries have been read.
         block.checkValueFrames(false);
         return block.pointBehind();
     }
 
     /**
-     * Compares the points that are known to be synced with the ledger.
+     * Checks that the ledger contains each point that is known to be synced, and returns all those points.
      *
-     * @param through later segments are not checked
-     * @return the evidence
+     * @param through the number of the last segment whose points are checked
      */
     private List<LedgerPoint> checkEvidence(long through) throws IOException {
         for (LedgerPoint point : evidence) {
@@ -391,9 +398,9 @@ final class LedgerRecovery {
         long offset = point.place().offset();
         LedgerPoint found;
         try {
-            found = offset == SegmentFormat.HEADER_LENGTH ? beginOf(segment) : pointBehindBlock(segment, offset);
+            found = offset == SegmentFormat.HEADER_LENGTH ? beginOf(segment) : pointAfterBlock(segment, offset);
         } catch (CorruptionException e) {
-            throw closer(segment, e);
+            throw earliestCorruption(segment, e);
         }
         if (!found.equals(point)) {
             throw new CorruptionException(
@@ -404,9 +411,12 @@ final class LedgerRecovery {
         }
     }
 
-    /** In read-only mode, finds the part before the damage. */
-    private RecoveryResult beforeDamage(CorruptionException damage) throws IOException {
-        notes.add("The ledger is damaged and can be read only up to the damage: " + damage.getMessage());
+    /**
+     * Returns the result for a corrupt ledger in read-only mode. It ends after the readable prefix of the last segment
+     * whose start is valid.
+     */
+    private RecoveryResult readablePart(CorruptionException corruption) throws IOException {
+        notes.add("The ledger is damaged and can be read only up to the damage: " + corruption.getMessage());
         for (long number = last; number >= 1; number--) {
             try (Segment segment = pool.acquire(number)) {
                 LedgerPoint end = new TailScan(segment, beginOf(segment), 0)
@@ -420,15 +430,15 @@ final class LedgerRecovery {
                         number,
                         true,
                         false,
-                        damage,
+                        corruption,
                         null,
                         notes);
             } catch (CorruptionException e) {
-                if (e != damage) {
-                    damage.addSuppressed(e);
+                if (e != corruption) {
+                    corruption.addSuppressed(e);
                 }
             }
         }
-        return new RecoveryResult(null, 0, 0, false, 0, false, false, damage, null, notes);
+        return new RecoveryResult(null, 0, 0, false, 0, false, false, corruption, null, notes);
     }
 }

@@ -15,18 +15,18 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Examines a damaged ledger from its first block to its last, and finds what can be repaired: headers and seals from
- * neighbouring data, blocks from another copy of the same files. This class changes nothing; {@link SegmentRepairPlan}
- * writes the repaired segments.
+ * Scans a corrupt ledger from its first block to its last, and plans the repairs: headers and seals are reconstructed
+ * from neighbouring data, and blocks are taken from a copy of the same files. This class modifies nothing;
+ * {@link SegmentRepairPlan} writes the repaired segments.
  *
- * <p>A block of the copy is used only if it fits on both sides. It must follow the previous block by height, sequence,
- * previous hash and time. And something after the gap must follow it: the next valid block of the ledger, the header of
- * its next segment, a point that is known to have been on disk, or a signed root. Its entries root and the digests of
- * its values are also checked. If nothing confirms the far side, no block is used.
+ * <p>A block from the copy is used only if it chains in both directions. It must follow the previous block by height,
+ * sequence, previous hash and timestamp. It must also be confirmed by something after the gap: the ledger's next valid
+ * block, the header of its next segment, a point that is known to have been synced, or a signed root. The block's
+ * Merkle root and value digests are checked too. Blocks that nothing confirms are not used.
  *
- * <p>The copy must come from the same files, so that frames have the same offsets and nonces.
+ * <p>The copy must have been made from the same files, so that its frames have the same offsets and nonces.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 public final class LedgerRepairer {
     private final FileSystem fileSystem;
@@ -40,57 +40,67 @@ public final class LedgerRepairer {
 
     private final List<SegmentRepairPlan> plans = new ArrayList<>();
     private final List<LostRange> lost = new ArrayList<>();
-    /** Patches that no later data has confirmed yet. */
-    private final List<SegmentRepairPlan.Patch> unproven = new ArrayList<>();
+    /**
+     * The blocks taken from the copy that no later block, segment header, synced point or signed root has confirmed
+     * yet.
+     */
+    private final List<SegmentRepairPlan.Patch> unconfirmed = new ArrayList<>();
 
     /**
-     * An earlier examination, which knows all erasures and losses; null during the first one. The entry that erases a
-     * value comes after the value, so only a second examination can tell which missing values to take from the copy.
+     * During the second pass, the first pass, which has found all erasures and losses; otherwise null. An erasure's
+     * entry comes after the erased value, so only a second pass can decide which missing values to restore from the
+     * copy.
      */
-    private @Nullable LedgerRepairer earlier;
+    private @Nullable LedgerRepairer firstPass;
 
-    /** The number of blocks up to the newest one that the ledger itself has. */
+    /**
+     * The number of blocks up to and including the newest one that was read from the ledger itself, and not from the
+     * copy.
+     */
     private long ownBlocks;
 
-    /** Whether the copy may have the values that a block of the ledger lacks. */
+    /** Whether the copy has some block that lacks values in the ledger, so that a second pass may restore them. */
     private boolean canRefill;
 
     private final MissingValueCheck values = new MissingValueCheck();
 
-    /** The missing and erased values of the {@link #unproven} blocks. They count only if the blocks are used. */
-    private MissingValueCheck unprovenValues = new MissingValueCheck();
+    /**
+     * The missing and erased values of the {@link #unconfirmed} blocks. They are added to {@link #values} once those
+     * blocks are confirmed.
+     */
+    private MissingValueCheck unconfirmedValues = new MissingValueCheck();
 
-    /** The ledger tree so far; null after a gap that cannot be closed. */
+    /** The Merkle tree of the blocks scanned so far, for comparison with the signed root. Null once a block is lost. */
     private @Nullable MerkleTree tree = new MerkleTree();
 
     /**
-     * A root signed with the ledger's key.
+     * A checkpoint's Merkle root, signed with the ledger's key. It is unrelated to external anchors.
      *
-     * @param treeSize number of blocks that it covers
-     * @param root their root
+     * @param treeSize the number of blocks that the root covers
+     * @param root the Merkle root of those blocks
      */
     public record Anchor(long treeSize, Hash root) {}
 
     /**
-     * Blocks that are lost.
+     * A range of blocks that can be recovered neither from the ledger nor from the copy.
      *
      * @param file the segment that contained them
-     * @param fromHeight height of the first lost block
-     * @param toHeight height of the next valid block; -1 if unknown, up to the end
-     * @param fromSequence sequence number of their first entry
-     * @param toSequence sequence number of the next valid entry; -1 if unknown
+     * @param fromHeight the height of the first lost block
+     * @param toHeight the height of the next valid block, or -1 if it is unknown where the loss ends
+     * @param fromSequence the sequence number of the first lost entry
+     * @param toSequence the sequence number of the next valid entry, or -1 if it is unknown
      */
     public record LostRange(String file, long fromHeight, long toHeight, long fromSequence, long toSequence) {}
 
     /**
-     * The result of the examination.
+     * The planned repairs, and what they cannot recover.
      *
      * @param plans the segments that can be repaired completely or in part, in order
-     * @param lost the blocks that stay lost, in order
-     * @param valuesLost sequence numbers of values that neither the ledger nor the copy has, and that no readable entry
-     *     erased
-     * @param copiedEnd the end of the ledger if its last block is from the copy, so that later ones may have been lost
-     *     without a trace; otherwise null
+     * @param lost the blocks that remain lost, in order
+     * @param valuesLost the sequence numbers of values that neither the ledger nor the copy has, and that no readable
+     *     entry erased
+     * @param copiedEnd the end of the ledger if its last block comes from the copy, in which case later blocks may have
+     *     been lost without a trace; otherwise null
      */
     public record Result(
             List<SegmentRepairPlan> plans,
@@ -99,14 +109,16 @@ public final class LedgerRepairer {
             @Nullable LedgerPoint copiedEnd) {}
 
     /**
-     * @param directory the damaged ledger's directory
-     * @param copy the ledger directory of an undamaged copy, or null
-     * @param evidence points of the ledger that are known to have been on disk
-     * @param anchor the newest signed root, or null
-     * @param copyFirst whether to prefer the copy if ledger and copy have different blocks that both follow the
-     *     previous one. This is for a ledger whose own blocks lead to a dead end. The blocks of the copy are checked in
-     *     the same way
-     * @param progress receives the numbers of examined bytes
+     * Prepares a scan, which {@link #run} performs.
+     *
+     * @param directory the corrupt ledger's directory
+     * @param copy the ledger directory of an intact copy, or null if there is none
+     * @param evidence points up to which the ledger is known to have been synced
+     * @param anchor the newest signed root, or null if there is none
+     * @param copyFirst whether to prefer the copy where ledger and copy have different blocks that both follow the
+     *     previous one. This is for a ledger whose own blocks lead to a dead end. The copy's blocks are checked as
+     *     usual
+     * @param progress receives each increment of scanned bytes
      */
     public LedgerRepairer(
             FileSystem fileSystem,
@@ -127,7 +139,10 @@ public final class LedgerRepairer {
         this.progress = progress;
     }
 
-    /** Examines the ledger. */
+    /**
+     * Scans the ledger and returns the planned repairs. Scans it a second time if missing values may be restorable from
+     * the copy.
+     */
     public Result run() throws IOException {
         long last = lastSegment();
         LedgerPoint point = Ledger.GENESIS;
@@ -143,9 +158,9 @@ public final class LedgerRepairer {
                 plans.add(plan);
             }
         }
-        if (!unproven.isEmpty()) {
+        if (!unconfirmed.isEmpty()) {
             LedgerPoint end = point;
-            LedgerPoint from = dropUnproven(end);
+            LedgerPoint from = dropUnconfirmed(end);
             point = from;
             if (from.blocks() < knownBlocks()) {
                 lost.add(new LostRange(
@@ -153,10 +168,10 @@ public final class LedgerRepairer {
             }
         }
         SequenceSet unexplained = values.unexplained();
-        if (earlier == null && canRefill && !unexplained.isEmpty()) {
+        if (firstPass == null && canRefill && !unexplained.isEmpty()) {
             LedgerRepairer second =
                     new LedgerRepairer(fileSystem, directory, copy, ledgerId, evidence, anchor, copyFirst, progress);
-            second.earlier = this;
+            second.firstPass = this;
             return second.run();
         }
         plans.removeIf(plan -> !plan.changes());
@@ -177,7 +192,7 @@ public final class LedgerRepairer {
         for (String name : good == null ? List.<String>of() : SegmentPool.names(fileSystem, good)) {
             long number = SegmentFormat.fileNumber(name);
             SegmentFormat.Header header = good == null || number <= last ? null : headerOf(good, number);
-            // This segment or a later one contained a block that is known to have existed.
+            // This segment of the copy, or a later one, holds a block that the ledger is known to have had.
             if (header != null && header.firstHeight() < knownBlocks()) {
                 last = number;
             }
@@ -185,7 +200,10 @@ public final class LedgerRepairer {
         return last;
     }
 
-    /** The header of a segment, or null if it cannot be read or belongs to another ledger. */
+    /**
+     * Returns the header of segment {@code number} in directory {@code from}, or null if the file is missing, or its
+     * header is corrupt or belongs to another ledger.
+     */
     private SegmentFormat.@Nullable Header headerOf(Path from, long number) throws IOException {
         Path path = from.resolve(SegmentFormat.fileName(number));
         if (!fileSystem.exists(path)) {
@@ -194,17 +212,17 @@ public final class LedgerRepairer {
         try (Segment segment = Segment.openFile(fileSystem, path, number)) {
             return segment.header().ledgerId().equals(ledgerId) ? segment.header() : null;
         } catch (CorruptionException e) {
-            return null; // The damage is reported when this segment is examined.
+            return null; // The corruption is handled when this segment is scanned.
         }
     }
 
     /**
-     * Examines a segment.
+     * Scans one segment from {@code begin} on, and adds its repairs to {@code plan}.
      *
-     * @param next the header of the next segment, or null if unknown
+     * @param next the header of the next segment, or null if it is unknown
      * @param nextIsOwn whether that header comes from the ledger and not from the copy
-     * @param sealed whether there must be a next segment
-     * @return the start of the next segment
+     * @param sealed whether the segment must be sealed, because it has a successor
+     * @return the point at which the scan continues
      */
     private LedgerPoint repair(
             SegmentRepairPlan plan,
@@ -218,7 +236,7 @@ public final class LedgerRepairer {
         if (header == null) {
             header = headerOf(directory, plan.number());
             if (header == null || header.firstHeight() < begin.blocks()) {
-                return giveUp(plan, begin, next, sealed);
+                return recordRestAsLost(plan, begin, next, sealed);
             }
             recordLoss(plan, begin, header.firstHeight(), header.firstSequence());
             point = header.start(0);
@@ -240,7 +258,7 @@ public final class LedgerRepairer {
                         if (!any) {
                             plan.dropHeader();
                         }
-                        return giveUp(plan, point, next, sealed);
+                        return recordRestAsLost(plan, point, next, sealed);
                     }
                     recordLoss(
                             plan, point, block.header().height(), block.header().firstSequence());
@@ -248,18 +266,22 @@ public final class LedgerRepairer {
                 }
                 any = true;
                 point = block.pointBehind();
-                see(block, point);
+                acceptBlock(block, point);
             }
         }
     }
 
-    /** The next block, from the ledger or from the copy; null if neither has it. */
+    /**
+     * Returns the block that follows {@code point}, from the ledger or else from the copy, or null if neither has it. A
+     * block from the copy is added to {@code plan} as a patch.
+     */
     private @Nullable LedgerBlock nextBlock(
             SegmentRepairPlan plan, SalvageReader own, SalvageReader other, LedgerPoint point) throws IOException {
         LedgerBlock block = own.blockAfter(point);
         LedgerBlock taken = block == null || copyFirst ? other.blockAfter(point) : null;
         if (block == null) {
-            // A value may have been erased in the ledger, in the copy or in both. The entry that erased it comes later.
+            // Retry, allowing missing values. They may have been erased in the ledger, the copy or both, by an entry
+            // that the scan has not reached yet.
             block = own.blockAfterOrWithout(point);
             LedgerBlock spare = taken != null ? taken : other.blockAfterOrWithout(point);
             if (block != null && spare != null && spare.hash().equals(block.hash())) {
@@ -280,19 +302,20 @@ public final class LedgerRepairer {
             return block;
         }
         if (taken != null) {
-            unproven.add(plan.patch(taken, point));
-            unprovenValues.block(taken);
+            unconfirmed.add(plan.patch(taken, point));
+            unconfirmedValues.block(taken);
         }
         return taken;
     }
 
     /**
-     * Takes a block from the copy if the ledger's own one lacks a value that was not erased, and the copy's lacks none.
+     * Chooses between two instances of a block that lacks values in the ledger. The second pass takes the copy's if
+     * {@code own} lacks a value that was not erased, and {@code spare} lacks only erased ones.
      */
     private void refill(SegmentRepairPlan plan, LedgerPoint point, LedgerBlock own, LedgerBlock spare)
             throws IOException {
         canRefill = true;
-        boolean take = earlier != null && earlier.needsValuesOf(own) && earlier.values.explains(lackingIn(spare));
+        boolean take = firstPass != null && firstPass.needsValuesOf(own) && firstPass.values.explains(lackingIn(spare));
         if (take) {
             plan.patch(spare, point);
         }
@@ -300,10 +323,13 @@ public final class LedgerRepairer {
         values.block(take ? spare : own);
     }
 
-    /** Whether a block lacks a value that cannot have been erased. Call it after the examination. */
+    /**
+     * Returns whether a block lacks a value that cannot have been erased. Call this only after {@link #run} has scanned
+     * the whole ledger.
+     */
     private boolean needsValuesOf(LedgerBlock block) throws IOException {
         MissingValueCheck lacking = lackingIn(block);
-        // A lost block may have erased the value. So a value that is completely erased stays erased.
+        // A lost block may have held the erasure's entry, so a completely erased value is not restored.
         boolean mayBeErased = !lost.isEmpty() && lacking.anyGone();
         return !mayBeErased && !values.explains(lacking);
     }
@@ -314,7 +340,10 @@ public final class LedgerRepairer {
         return lacking;
     }
 
-    /** Whether the segment ends at a point, as far as is known. */
+    /**
+     * Returns whether the segment may end at {@code point}. A sealed segment needs a valid seal there. For the last
+     * segment, no evidence may show that later blocks were synced.
+     */
     private boolean isEnd(SalvageReader own, LedgerPoint point, boolean sealed) throws IOException {
         if (sealed) {
             return own.endsWithSeal(point);
@@ -324,8 +353,9 @@ public final class LedgerRepairer {
     }
 
     /**
-     * The header with which to read a segment: its own, the copy's, or one reconstructed from the previous segment and
-     * the first frame. A file with a valid but different header is another segment, and none of its data is used here.
+     * Returns the header with which to read a segment that starts at {@code begin}: its own, the copy's, or one
+     * reconstructed from {@code begin} and the first frame's nonce. Returns null if there is none. A file with a valid
+     * but different header is another segment, so its data is not used with the copy's header.
      */
     private SegmentFormat.@Nullable Header headerFor(SegmentRepairPlan plan, LedgerPoint begin) throws IOException {
         SegmentFormat.Header own = headerOf(directory, plan.number());
@@ -359,7 +389,10 @@ public final class LedgerRepairer {
         return made;
     }
 
-    /** Handles the end of a segment that has a successor. The two must fit together, and a wrong seal is replaced. */
+    /**
+     * Finishes a segment that has a successor, and returns the point at the successor's start. Records a loss if the
+     * successor does not follow {@code point}, and otherwise plans to replace a missing or wrong seal.
+     */
     private LedgerPoint endOf(
             SegmentRepairPlan plan,
             SalvageReader own,
@@ -381,7 +414,7 @@ public final class LedgerRepairer {
         return point.movedTo(Segment.beginOf(next.fileNumber()));
     }
 
-    private LedgerPoint giveUp(
+    private LedgerPoint recordRestAsLost(
             SegmentRepairPlan plan, LedgerPoint point, SegmentFormat.@Nullable Header next, boolean sealed) {
         if (next != null) {
             recordLoss(plan, point, next.firstHeight(), next.firstSequence());
@@ -406,15 +439,18 @@ public final class LedgerRepairer {
         return Math.max(farthest == null ? 0 : farthest.blocks(), anchor == null ? 0 : anchor.treeSize());
     }
 
-    /** Processes a valid block: extends the tree, and confirms patches if the block matches known evidence. */
-    private void see(LedgerBlock block, LedgerPoint behind) throws CorruptionException {
+    /**
+     * Adds a valid block to the Merkle tree, and confirms the pending patches if the block matches a synced point or
+     * the signed root.
+     */
+    private void acceptBlock(LedgerBlock block, LedgerPoint after) throws CorruptionException {
         progress.accept(block.frameLength());
         MerkleTree growing = tree;
         if (growing != null) {
             growing.append(block.hash());
         }
         for (LedgerPoint point : evidence) {
-            if (point.blocks() == behind.blocks() && point.lastHash().equals(behind.lastHash())) {
+            if (point.blocks() == after.blocks() && point.lastHash().equals(after.lastHash())) {
                 confirmPatches();
             }
         }
@@ -427,31 +463,31 @@ public final class LedgerRepairer {
         }
     }
 
-    /** Accepts the pending patches, because later data has confirmed them. */
+    /** Accepts the pending blocks from the copy, because a later hash has confirmed them. */
     private void confirmPatches() {
-        unproven.clear();
-        values.add(unprovenValues);
-        unprovenValues = new MissingValueCheck();
+        unconfirmed.clear();
+        values.add(unconfirmedValues);
+        unconfirmedValues = new MissingValueCheck();
     }
 
     private void recordLoss(SegmentRepairPlan plan, LedgerPoint point, long toHeight, long toSequence) {
-        LedgerPoint from = dropUnproven(point);
+        LedgerPoint from = dropUnconfirmed(point);
         tree = null;
         lost.add(new LostRange(plan.name(), from.blocks(), toHeight, from.entries(), toSequence));
     }
 
     /**
-     * Drops the pending patches, which nothing has confirmed. Returns the point before the first of them, or the given
-     * point if there are none.
+     * Removes the unconfirmed blocks from their repair plans. Returns the point before the first of them, or
+     * {@code point} if there are none.
      */
-    private LedgerPoint dropUnproven(LedgerPoint point) {
-        if (unproven.isEmpty()) {
+    private LedgerPoint dropUnconfirmed(LedgerPoint point) {
+        if (unconfirmed.isEmpty()) {
             return point;
         }
-        SegmentRepairPlan.Patch first = unproven.get(0);
-        unproven.forEach(SegmentRepairPlan.Patch::drop);
-        unproven.clear();
-        unprovenValues = new MissingValueCheck();
+        SegmentRepairPlan.Patch first = unconfirmed.get(0);
+        unconfirmed.forEach(SegmentRepairPlan.Patch::drop);
+        unconfirmed.clear();
+        unconfirmedValues = new MissingValueCheck();
         return first.before();
     }
 }

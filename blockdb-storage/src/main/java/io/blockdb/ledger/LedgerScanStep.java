@@ -4,26 +4,26 @@ import io.blockdb.base.CorruptionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One step of a {@link LedgerScanner}: a block, the start of a segment, its seal, or damage, after which the walk
- * continues if possible.
+ * One result of {@link LedgerScanner#next}: a block, the start of a segment, a seal, or corruption. After corruption,
+ * the scan continues if possible.
  *
  * <p>Threading: immutable.
  */
 public final class LedgerScanStep {
     private final @Nullable RawBlock block;
-    private final @Nullable CorruptionException damage;
+    private final @Nullable CorruptionException corruption;
     private final @Nullable Segment segment;
     private final SegmentFormat.@Nullable Seal seal;
     private final long offset;
 
     private LedgerScanStep(
             @Nullable RawBlock block,
-            @Nullable CorruptionException damage,
+            @Nullable CorruptionException corruption,
             @Nullable Segment segment,
             SegmentFormat.@Nullable Seal seal,
             long offset) {
         this.block = block;
-        this.damage = damage;
+        this.corruption = corruption;
         this.segment = segment;
         this.seal = seal;
         this.offset = offset;
@@ -33,8 +33,8 @@ public final class LedgerScanStep {
         return new LedgerScanStep(block, null, null, null, block.offset());
     }
 
-    static LedgerScanStep damage(CorruptionException damage) {
-        return new LedgerScanStep(null, damage, null, null, damage.offset());
+    static LedgerScanStep damage(CorruptionException corruption) {
+        return new LedgerScanStep(null, corruption, null, null, corruption.offset());
     }
 
     static LedgerScanStep begin(Segment segment) {
@@ -45,18 +45,20 @@ public final class LedgerScanStep {
         return new LedgerScanStep(null, null, segment, seal, offset);
     }
 
-    /** The block, or null if this step is not one. */
+    /** Returns the block, or null if the scan found a segment boundary or corruption here. */
     public @Nullable RawBlock block() {
         return block;
     }
 
-    /** The damage, or null if there is none. */
+    /** Returns the corruption that the scan found here, or null if it found none. */
     @Nullable
     CorruptionException damage() {
-        return damage;
+        return corruption;
     }
 
-    /** The segment that begins or, with a {@link #seal}, ends here. */
+    /**
+     * Returns the segment that begins here or, if {@link #seal} is not null, ends here. Null for a block or corruption.
+     */
     @Nullable
     Segment segment() {
         return segment;
@@ -66,7 +68,7 @@ public final class LedgerScanStep {
         return seal;
     }
 
-    /** Offset of the step in its segment. */
+    /** Returns the offset of the block, seal or corruption in its segment, or 0 for the start of a segment. */
     long offset() {
         return offset;
     }

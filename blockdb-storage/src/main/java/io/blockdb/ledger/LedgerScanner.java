@@ -15,11 +15,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the segments of a ledger from the disk in order, bypassing caches. After damage it continues at the next frame
- * head of the same segment, or with the next segment. It checks only the heads of blocks ({@link RawBlock}), and not
- * the chain ({@link ChainAudit}). On the way it compares the stored frame indexes with the frames.
+ * Reads a ledger's segments sequentially for verification, bypassing the page cache. After corruption it resumes at the
+ * next frame head in the same segment, or at the next segment. It checks only frame heads: {@link RawBlock#decode}
+ * checks the rest of a block, and {@link ChainAudit} the chain. It also compares the stored frame indexes with the
+ * frames that it finds.
  *
- * <p>Threading: one thread at a time, concurrently with writers.
+ * <p>Threading: not thread-safe. Blocks may be appended concurrently.
  */
 public final class LedgerScanner implements Closeable {
     private static final int WINDOW = 256 << 10;
@@ -34,12 +35,12 @@ public final class LedgerScanner implements Closeable {
     private long offset;
     private @Nullable SegmentReader reader;
     private boolean direct = true;
-    private boolean over;
+    private boolean finished;
 
     /**
-     * Starts at the location of a point.
+     * Creates a scanner that starts at {@code start}.
      *
-     * @param end the end of the ledger; null to read everything that exists
+     * @param end the point at which to stop, or null to read all existing segments to their end
      */
     public LedgerScanner(FileSystem fileSystem, Path directory, LedgerPoint start, @Nullable LedgerPoint end)
             throws IOException {
@@ -58,9 +59,10 @@ public final class LedgerScanner implements Closeable {
     }
 
     /**
-     * The point in the record of the last clean close, read from the disk; null if there is no record.
+     * Returns the point in a ledger directory's {@code HEAD} file, read without the page cache, or null if there is no
+     * such file.
      *
-     * @throws CorruptionException if the record is damaged
+     * @throws CorruptionException if the file is corrupt
      */
     public static @Nullable LedgerPoint recordedHead(FileSystem fileSystem, Path directory) throws IOException {
         Path path = directory.resolve(HeadFormat.FILE_NAME);
@@ -72,24 +74,29 @@ public final class LedgerScanner implements Closeable {
         }
     }
 
-    /** The name of a location's segment in messages: its path in the data directory. */
+    /** Returns the path of a location's segment relative to the data directory, for messages. */
     public static String fileName(BlockPlace place) {
         return Segment.displayName(place.segment());
     }
 
-    /** Whether all reads so far went to the disk. False if the file system does not allow direct reads. */
+    /**
+     * Returns whether all reads so far bypassed the page cache. False if the file system does not support direct I/O.
+     */
     public boolean isDirect() {
         return direct;
     }
 
-    /** What is wrong with the frame indexes of the part that was read. It is no damage of the ledger. */
+    /**
+     * Returns the errors found so far in the stored frame indexes. Those files are only hints, so the ledger itself may
+     * be intact.
+     */
     public List<CorruptionException> frameIndexDamage() {
         return frameIndexes.findings();
     }
 
-    /** Reads the next step; null at the end. */
+    /** Returns the next block, segment start, seal or corruption, or null at the end of the scan. */
     public @Nullable LedgerScanStep next() throws IOException {
-        if (over) {
+        if (finished) {
             return null;
         }
         SegmentReader frames = reader;
@@ -141,7 +148,12 @@ public final class LedgerScanner implements Closeable {
         return LedgerScanStep.begin(segment);
     }
 
-    /** @param later the next existing segment, or null */
+    /**
+     * Reports the current segment as missing, and skips to the next existing one. Returns null instead if no later
+     * segment exists and the scan has no fixed end.
+     *
+     * @param later the number of the next existing segment, or null if there is none
+     */
     private @Nullable LedgerScanStep missing(@Nullable Long later) throws IOException {
         String name = Segment.displayName(number);
         if (later != null) {
@@ -170,16 +182,16 @@ public final class LedgerScanner implements Closeable {
     private LedgerScanStep seal(SegmentReader frames) throws IOException {
         Segment segment = frames.segment();
         SegmentFormat.Seal seal = frames.sealAt(offset);
-        long behind = offset + SegmentFormat.SEAL_LENGTH;
+        long afterSeal = offset + SegmentFormat.SEAL_LENGTH;
         LedgerScanStep step = LedgerScanStep.seal(segment, seal, offset);
         if (segments.higher(number) != null) {
-            LedgerCursor.checkEndsAt(segment, behind);
+            LedgerCursor.checkEndsAt(segment, afterSeal);
         } else {
-            frames.expectZeros(behind);
+            frames.expectZeros(afterSeal);
         }
         segment.file().checkSpareParts(segment.name());
-        FrameIndex.Start ending =
-                new FrameIndex.Start(seal.lastHeight() + 1, segment.header().firstSequence() + seal.entries(), behind);
+        FrameIndex.Start ending = new FrameIndex.Start(
+                seal.lastHeight() + 1, segment.header().firstSequence() + seal.entries(), afterSeal);
         FrameIndex.Start named = segment.file().chunkAtHeight(ending.height());
         if (named != null && !named.equals(ending)) {
             throw wrongTable(segment, named);
@@ -190,8 +202,8 @@ public final class LedgerScanner implements Closeable {
     }
 
     /**
-     * Reads of single blocks trust the table of a packed file. A forged one could lead them to bytes that this walk
-     * never sees.
+     * Creates the exception for a compressed segment whose chunk table does not match its blocks. Point lookups trust
+     * that table, so a forged one could lead them to bytes that this scan never verifies.
      */
     private CorruptionException wrongTable(Segment segment, FrameIndex.Start named) {
         return new CorruptionException(
@@ -202,10 +214,13 @@ public final class LedgerScanner implements Closeable {
                         .formatted(named.height(), named.sequence(), named.offset()));
     }
 
-    /** Handles a segment that ends without a seal. That is the end of the ledger, unless the ledger must continue. */
+    /**
+     * Handles a segment that ends without a seal. Reports corruption if a later segment exists or the scan's end was
+     * not reached, and otherwise ends the scan.
+     */
     private @Nullable LedgerScanStep unsealed(Segment segment) throws IOException {
-        boolean goesOn = segments.higher(number) != null || (end != null && !isAtEnd());
-        if (!goesOn) {
+        boolean continues = segments.higher(number) != null || (end != null && !isAtEnd());
+        if (!continues) {
             finish();
             return null;
         }
@@ -222,11 +237,14 @@ public final class LedgerScanner implements Closeable {
     }
 
     private void finish() throws IOException {
-        over = true;
+        finished = true;
         close();
     }
 
-    /** Skips damage, to the next readable position. */
+    /**
+     * Resynchronises after corruption: moves to the segment's next intact frame head or seal, or else to the next
+     * segment.
+     */
     private void skip(Segment segment) throws IOException {
         long found = FrameHeadSearch.framesAndSeal(
                         segment::read, segment.header().nonce(), offset + 8)

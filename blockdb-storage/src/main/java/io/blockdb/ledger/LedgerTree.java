@@ -25,41 +25,47 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The ledger tree (LEDGER.md): the RFC 6962 tree whose leaf hashes are the block hashes. It grows with every block, and
- * can prove the root of every earlier size.
+ * The ledger's Merkle tree (RFC 6962, LEDGER.md), whose leaf hashes are the block hashes. It grows with every block,
+ * and provides roots, inclusion proofs and consistency proofs for its current size and every earlier one.
  *
- * <p>The tree's files are derived from the ledger. Missing parts are rebuilt after a crash, and wrong files when the
- * ledger is opened for writing. If a file cannot be written, only the tree is affected, never the ledger: proofs are
- * refused until {@link #repair} has rebuilt the missing parts.
+ * <p>The tree's files are derived from the ledger. Missing parts are rebuilt after a crash, and corrupt files when the
+ * ledger is opened for writing. A failure to write them disables only the tree, never the ledger: proof requests are
+ * rejected until {@link #repair} has rebuilt the missing parts.
  *
- * <p>The content of the files is never trusted. The root of the whole tree is computed from data in memory. Every path
- * is checked against its root, and every root of a smaller tree is checked for consistency with the whole tree. A
- * failed check means that a file is damaged. The {@link CorruptionException} says where, and {@link #repair} or the
+ * <p>The files' content is never trusted. The root of the whole tree is computed from data in memory. Every path is
+ * checked against its root, and every root of a smaller tree is checked for consistency with the whole tree. A failed
+ * check means that a file is corrupt. The {@link CorruptionException} gives the location, and {@link #repair} or the
  * next open for writing rebuilds the tree.
  *
- * <p>With ten million blocks, a path takes some 11 µs and a consistency proof 33 µs. Walking over the header of a block
- * that the files lack takes 0.45 µs.
+ * <p>With ten million blocks, an inclusion proof takes about 11 µs, and a consistency proof 33 µs. Adding a block that
+ * the files lack, by reading its header, takes 0.45 µs.
  *
- * <p>Threading: only the committer appends; all other methods may be called from any thread at the same time.
+ * <p>Threading: only the committer (the holder of the commit lock) appends. All other methods are thread-safe.
  */
 public final class LedgerTree implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(LedgerTree.class);
 
     /**
-     * The size of the files is recorded again after this many blocks, or bytes of the ledger. A record needs several
-     * syncs, which take longer than reading this much again at the next open.
+     * The tree is persisted again after this many new blocks, or {@link #RECORD_BYTES} new ledger bytes. Persisting
+     * needs several fsyncs, which take longer than rereading that much at the next open.
      */
     private static final int RECORD_BLOCKS = 256;
 
     private static final long RECORD_BYTES = 1 << 20;
 
-    /** Temporary disk space for replacing the record. */
+    /** The temporary disk space in bytes that replacing the {@code STATE} file needs. */
     private static final long RECORD_SPACE = 512;
 
-    /** Number of cached roots of smaller trees, which are mostly those of the newest checkpoints. */
+    /**
+     * The capacity of the LRU cache of verified roots for earlier tree sizes, which are mostly those of the newest
+     * checkpoints.
+     */
     private static final int ROOTS_KEPT = 64;
 
-    /** When this many blocks are left, mending blocks appends until it is finished. */
+    /**
+     * Once {@link #repair} is at most this many blocks behind the ledger, it takes the append lock and adds the
+     * remaining blocks while appends wait.
+     */
     private static final int BLOCKS_UNDER_LOCK = 1000;
 
     private final FileSystem fileSystem;
@@ -68,28 +74,43 @@ public final class LedgerTree implements Closeable {
     private final SegmentPool pool;
     private final Object recordLock = new Object();
 
-    /** The recorded end of the files. Written during opening, then under {@link #recordLock}. */
+    /**
+     * The point up to which the tree's files are complete and synced, as stored in {@code STATE}. Written during
+     * opening, and later under {@link #recordLock}.
+     */
     private volatile LedgerPoint recorded = Ledger.GENESIS;
 
-    /** Replaced by {@link #repair}. */
+    /** The tree's nodes. {@link #repair} and {@link #reopen} replace this object. */
     private volatile TreeNodes nodes;
 
     private volatile @Nullable IOException failure;
-    /** Whether the files must be rebuilt. Written under {@link #recordLock}. */
+    /**
+     * Whether the tree's files are known to be wrong, and must be rebuilt from the ledger. Written under
+     * {@link #recordLock}.
+     */
     private volatile boolean discarded;
 
-    /** Called when there is something to mend. */
-    private volatile Runnable onTrouble = () -> {};
+    /** The listener that is called when the tree needs {@link #repair}. */
+    private volatile Runnable repairListener = () -> {};
 
     private volatile Root newest = new Root(0, MerkleTree.EMPTY_ROOT);
 
-    /** The end of the blocks in a read-only tree. Written during opening, then under {@link #recordLock}. */
+    /**
+     * The point up to which a read-only tree has added the ledger's blocks. Written during opening, and later under
+     * {@link #recordLock}.
+     */
     private volatile LedgerPoint followed = Ledger.GENESIS;
 
-    /** Size up to which a read-only tree can grow. Written like {@link #followed}. */
-    private volatile long room;
+    /**
+     * The number of blocks up to which a read-only tree can grow in memory before it must be reopened. Written during
+     * opening, and later under {@link #recordLock}.
+     */
+    private volatile long capacity;
 
-    /** Nodes that a read-only tree used before. */
+    /**
+     * The nodes that a read-only tree used before it was last reopened, or null. They stay open for proofs that are in
+     * progress.
+     */
     @GuardedBy("recordLock")
     private @Nullable TreeNodes replaced;
 
@@ -114,13 +135,14 @@ public final class LedgerTree implements Closeable {
     }
 
     /**
-     * Opens the tree of a ledger. Never throws: if the tree is unavailable, the ledger still works.
+     * Opens a ledger's Merkle tree, and extends it to the ledger's head. Never throws: after a failure the tree is
+     * unavailable, but the ledger still works.
      *
-     * @param ledgerDirectory the tree's directory is next to it
-     * @param end the ledger's head, null if there is no block
-     * @param checkedFrom the height from which the caller checks the chain before it records or uses the tree
-     * @param clean whether the ledger was closed properly, so that the tree was recorded at or near its end
-     * @param notes receives what was found and done
+     * @param ledgerDirectory the directory of the segments, which is a sibling of the tree's directory
+     * @param end the ledger's head, or null if the ledger is empty
+     * @param checkedFrom the height from which the caller checks the hash chain before it persists or uses the tree
+     * @param clean whether the ledger was shut down cleanly, so that the tree was persisted at or near its end
+     * @param notes receives messages about what was found and repaired
      */
     static LedgerTree open(
             FileSystem fileSystem,
@@ -133,14 +155,14 @@ public final class LedgerTree implements Closeable {
             List<String> notes) {
         Path directory = ledgerDirectory.resolveSibling(TreeFormat.DIRECTORY);
         LedgerTree tree = new LedgerTree(fileSystem, directory, readOnly, pool);
-        TreeRecovery opening = new TreeRecovery(fileSystem, directory, readOnly, pool, end, tree.nodes, () -> false);
+        TreeRecovery recovery = new TreeRecovery(fileSystem, directory, readOnly, pool, end, tree.nodes, () -> false);
         try {
-            tree.recorded = opening.checkedFrom(checkedFrom).run();
-            tree.followed(end, opening.capacity());
-            notes.addAll(opening.notes());
+            tree.recorded = recovery.checkedFrom(checkedFrom).run();
+            tree.followed(end, recovery.capacity());
+            notes.addAll(recovery.notes());
             boolean missing = tree.recorded.isGenesis()
-                    && !opening.created()
-                    && opening.notes().isEmpty();
+                    && !recovery.created()
+                    && recovery.notes().isEmpty();
             if (missing && clean && end != null && !readOnly && tree.isWorthRecording(end)) {
                 notes.add("The ledger tree was missing and was built from the ledger: " + end.blocks() + " blocks.");
             }
@@ -151,14 +173,15 @@ public final class LedgerTree implements Closeable {
         return tree;
     }
 
-    private void followed(@Nullable LedgerPoint head, long newRoom) {
+    private void followed(@Nullable LedgerPoint head, long newCapacity) {
         followed = head == null ? Ledger.GENESIS : head;
-        room = newRoom;
+        capacity = newCapacity;
     }
 
     /**
-     * Adds the blocks that another process has written, in memory. If they are too many, starts again from the files,
-     * which that process has continued. Never throws: if the tree is unavailable, the ledger still works.
+     * Extends a read-only tree, in memory, with the blocks that another process has appended. If they exceed the
+     * reserved memory, reopens the tree from the files, which that process has extended. Never throws: after a failure
+     * the tree is unavailable, but the ledger still works.
      *
      * @param head the head of the read-only ledger
      */
@@ -172,11 +195,11 @@ public final class LedgerTree implements Closeable {
                 return;
             }
             try {
-                if (failure == null && head.blocks() <= room) {
+                if (failure == null && head.blocks() <= capacity) {
                     new TreeRecovery(fileSystem, directory, true, pool, head, nodes, () -> false).follow(from, head);
                     followed = head;
                 } else {
-                    openAgain(head);
+                    reopen(head);
                 }
             } catch (IOException | RuntimeException e) {
                 followed = head;
@@ -185,38 +208,45 @@ public final class LedgerTree implements Closeable {
         }
     }
 
-    /** Proofs that are being made still use the old nodes, so these are closed the next time. */
+    /**
+     * Reloads a read-only tree from its files, and extends it to {@code head}. Proofs in progress may still use the old
+     * nodes, so those are closed only by the next call.
+     */
     @GuardedBy("recordLock")
-    private void openAgain(LedgerPoint head) throws IOException {
+    private void reopen(LedgerPoint head) throws IOException {
         TreeNodes fresh = new TreeNodes(fileSystem, directory);
-        TreeRecovery opening = new TreeRecovery(fileSystem, directory, true, pool, head, fresh, () -> false);
+        TreeRecovery recovery = new TreeRecovery(fileSystem, directory, true, pool, head, fresh, () -> false);
         try {
-            recorded = opening.run();
+            recorded = recovery.run();
         } catch (IOException | RuntimeException e) {
             closeQuietly(fresh);
             throw e;
         }
-        TreeNodes over = replaced;
-        if (over != null) {
-            closeQuietly(over);
+        TreeNodes obsolete = replaced;
+        if (obsolete != null) {
+            closeQuietly(obsolete);
         }
         replaced = nodes;
         nodes = fresh;
         failure = null;
-        followed(head, opening.capacity());
+        followed(head, recovery.capacity());
     }
 
     private void checkUsable() throws IOException {
         IOException failed = failure;
-        if (failed instanceof CorruptionException damage) {
-            throw damage.toldAs("proofs are not available while the ledger is damaged here: " + damage.reason());
+        if (failed instanceof CorruptionException corruption) {
+            throw corruption.toldAs(
+                    "proofs are not available while the ledger is damaged here: " + corruption.reason());
         }
         if (failed != null) {
             throw new IOException("the ledger tree cannot be used: " + failed.getMessage(), failed);
         }
     }
 
-    /** Disables the tree: it accepts no more leaves and refuses all requests. Keeps the first cause. */
+    /**
+     * Disables the tree, so that it ignores new leaves and rejects all requests, and notifies the repair listener. Only
+     * the first cause is kept.
+     */
     private void fail(Exception cause) {
         synchronized (this) {
             if (failure != null) {
@@ -227,33 +257,36 @@ public final class LedgerTree implements Closeable {
         LOG.warn(
                 "the ledger tree cannot be used, and proofs are not available until it is rebuilt: {}",
                 cause.toString());
-        onTrouble.run();
+        repairListener.run();
     }
 
-    /** Sets an action that is called, from any thread, when the tree needs {@link #repair}. */
+    /** Sets the listener that is called, on any thread, when the tree needs {@link #repair}. */
     public void onRepairNeeded(Runnable action) {
-        onTrouble = action;
-    }
-
-    /** Whether {@link #repair} can help: the problem is in the tree's files, not in the ledger. */
-    public boolean needsRepair() {
-        IOException failed = failure;
-        boolean ledgerDamaged =
-                failed instanceof CorruptionException found && !found.file().startsWith(TreeFormat.DIRECTORY + "/");
-        return !readOnly && !ledgerDamaged && (failed != null || discarded);
+        repairListener = action;
     }
 
     /**
-     * Rebuilds the missing parts of the tree's files, or everything if they are damaged. Until this is finished the
-     * tree refuses all requests, but blocks can be appended.
+     * Returns whether the tree has failed or was discarded, and {@link #repair} can fix that. False if the tree is
+     * read-only, or the ledger itself is corrupt.
+     */
+    public boolean needsRepair() {
+        IOException failed = failure;
+        boolean ledgerCorrupt =
+                failed instanceof CorruptionException found && !found.file().startsWith(TreeFormat.DIRECTORY + "/");
+        return !readOnly && !ledgerCorrupt && (failed != null || discarded);
+    }
+
+    /**
+     * Rebuilds the missing parts of the tree's files, or all of them if they are corrupt. Meanwhile the tree rejects
+     * all requests, but blocks can still be appended to the ledger.
      *
      * <p>Threading: one thread at a time, which must be the one that calls {@link Ledger#recordTree}.
      *
-     * @param head returns the ledger's head
+     * @param head returns the ledger's current head
      * @param appending the lock that every thread holds while it appends to the ledger
-     * @param cancelled called regularly, without that lock; may do other work before it returns
+     * @param cancelled polled regularly, without that lock. It may do other work before it returns
      * @throws CancellationException if {@code cancelled} returned true
-     * @throws CorruptionException if the ledger is damaged, so that mending cannot help
+     * @throws CorruptionException if the ledger is corrupt, so that rebuilding cannot succeed
      * @throws IOException if the files still cannot be read or written
      */
     public void repair(Supplier<@Nullable LedgerPoint> head, Lock appending, BooleanSupplier cancelled)
@@ -264,7 +297,7 @@ public final class LedgerTree implements Closeable {
         TreeNodes old = nodes;
         appending.lock();
         try {
-            old.retire(); // The next append sees the failure and does not touch the files.
+            old.retire(); // Later appends see the failure, and do not touch the files.
         } finally {
             appending.unlock();
         }
@@ -277,19 +310,19 @@ public final class LedgerTree implements Closeable {
                 }
             }
             LedgerPoint end = head.get();
-            TreeRecovery opening = new TreeRecovery(fileSystem, directory, false, pool, end, fresh, cancelled);
-            LedgerPoint recordedBefore = opening.run();
+            TreeRecovery recovery = new TreeRecovery(fileSystem, directory, false, pool, end, fresh, cancelled);
+            LedgerPoint recordedBefore = recovery.run();
             LedgerPoint from = end == null ? Ledger.GENESIS : end;
             for (LedgerPoint to; (to = head.get()) != null && to.blocks() - from.blocks() > BLOCKS_UNDER_LOCK; ) {
-                opening.follow(from, to);
+                recovery.follow(from, to);
                 from = to;
             }
-            fresh.persist(from.blocks()); // The tree stays disabled if its files still cannot be written.
+            fresh.persist(from.blocks()); // Throws if the files are still unwritable, so the tree stays disabled.
             appending.lock();
             try {
                 LedgerPoint to = head.get();
                 if (to != null) {
-                    opening.follow(from, to);
+                    recovery.follow(from, to);
                 }
                 takeOver(fresh, recordedBefore);
             } finally {
@@ -328,22 +361,25 @@ public final class LedgerTree implements Closeable {
         }
     }
 
-    /** The reason why the tree refuses requests, or null. */
+    /** Returns the failure because of which the tree rejects requests, or null if the tree is available. */
     public @Nullable IOException failure() {
         return failure;
     }
 
-    /** Number of blocks in the tree: the same as in the ledger, unless the tree is unavailable ({@link #failure}). */
+    /**
+     * Returns the number of leaves. It equals the ledger's block count, unless the tree is unavailable
+     * ({@link #failure}).
+     */
     public long size() {
         return nodes.size();
     }
 
-    /** Disk space that the tree still needs for its current content. */
+    /** Returns the approximate disk space in bytes that persisting the tree's current content still needs. */
     long spaceWanted() {
         return nodes.unwrittenBytes() + RECORD_SPACE;
     }
 
-    /** Adds the hash of the block that was appended to the ledger. Never throws. */
+    /** Adds the hash of a newly appended block as a leaf. Never throws: a failure disables the tree. */
     void append(Hash blockHash) {
         if (failure == null) {
             try {
@@ -354,7 +390,10 @@ public final class LedgerTree implements Closeable {
         }
     }
 
-    /** Does the work that appends have postponed, so that requests are fast. Never throws. */
+    /**
+     * Computes the upper tree levels, which {@link #append} defers, so that later proof requests are fast. Never
+     * throws: a failure disables the tree.
+     */
     void settle() {
         if (failure == null && !readOnly) {
             try {
@@ -376,10 +415,10 @@ public final class LedgerTree implements Closeable {
     }
 
     /**
-     * Root of the tree of the first {@code size} blocks.
+     * Returns the Merkle root of the first {@code size} blocks, verified against the root of the whole tree.
      *
      * @throws IllegalArgumentException if the ledger has fewer blocks
-     * @throws CorruptionException if the tree's files are damaged
+     * @throws CorruptionException if the tree's files are corrupt
      * @throws IOException if the tree is unavailable ({@link #failure})
      */
     public Hash rootAt(long size) throws IOException {
@@ -400,7 +439,7 @@ public final class LedgerTree implements Closeable {
         Hash root = nodes.root(size);
         ConsistencyProof proof = new ConsistencyProof(size, whole.size, nodes.consistencyPath(size, whole.size));
         if (!proof.proves(root, whole.hash)) {
-            throw damaged(size, size - 1, whole.size - 1);
+            throw diagnoseCorruption(size, size - 1, whole.size - 1);
         }
         synchronized (roots) {
             roots.put(size, root);
@@ -409,11 +448,11 @@ public final class LedgerTree implements Closeable {
     }
 
     /**
-     * The path that proves that the tree of the first {@code size} blocks contains the block with a height (RFC 9162,
-     * 2.1.3).
+     * Returns the verified inclusion proof for the block at {@code height} in the tree of the first {@code size} blocks
+     * (RFC 9162, 2.1.3).
      *
-     * @throws IllegalArgumentException unless height &lt; size, and the ledger has at least {@code size} blocks
-     * @throws CorruptionException if the tree's files are damaged
+     * @throws IllegalArgumentException unless {@code height < size}, and the ledger has at least {@code size} blocks
+     * @throws CorruptionException if the tree's files are corrupt
      * @throws IOException if the tree is unavailable ({@link #failure})
      */
     public List<Hash> inclusionPath(long height, long size) throws IOException {
@@ -423,14 +462,15 @@ public final class LedgerTree implements Closeable {
         }
         InclusionProof proof = new InclusionProof(height, size, nodes.inclusionPath(height, size));
         if (!proof.proves(nodes.leaf(height), root)) {
-            throw damaged(size, height, size - 1);
+            throw diagnoseCorruption(size, height, size - 1);
         }
         return proof.path();
     }
 
     /**
-     * As {@link #inclusionPath}, for a caller that verifies the path against a signed root itself. If that fails, the
-     * caller must use {@code inclusionPath}, which reports and repairs corruption.
+     * Returns a block's inclusion proof without verifying it, for a caller that checks it against a signed root. If
+     * that check fails, the caller must call {@link #inclusionPath}, which reports the corruption and schedules a
+     * rebuild.
      */
     public List<Hash> unverifiedInclusionPath(long height, long size) throws IOException {
         checkUsable();
@@ -439,11 +479,11 @@ public final class LedgerTree implements Closeable {
     }
 
     /**
-     * The path that proves that the tree of the first {@code from} blocks is the beginning of the tree of the first
-     * {@code to} (RFC 9162, 2.1.4). Empty if from = 0 or from = to.
+     * Returns the verified consistency proof between the trees of the first {@code from} and the first {@code to}
+     * blocks (RFC 9162, 2.1.4). It is empty if {@code from} is 0 or equals {@code to}.
      *
-     * @throws IllegalArgumentException unless 0 &lt;= from &lt;= to, and the ledger has at least {@code to} blocks
-     * @throws CorruptionException if the tree's files are damaged
+     * @throws IllegalArgumentException unless {@code 0 <= from <= to}, and the ledger has at least {@code to} blocks
+     * @throws CorruptionException if the tree's files are corrupt
      * @throws IOException if the tree is unavailable ({@link #failure})
      */
     public List<Hash> consistencyPath(long from, long to) throws IOException {
@@ -454,17 +494,17 @@ public final class LedgerTree implements Closeable {
         Hash oldRoot = rootAt(from);
         ConsistencyProof proof = new ConsistencyProof(from, to, nodes.consistencyPath(from, to));
         if (!proof.proves(oldRoot, newRoot)) {
-            throw damaged(to, from - 1, to - 1);
+            throw diagnoseCorruption(to, from - 1, to - 1);
         }
         return proof.path();
     }
 
     /**
-     * The roots of adjacent full subtrees of {@code 2^height} blocks each, verified.
+     * Returns the verified roots of {@code count} adjacent perfect subtrees of {@code 2^height} blocks each.
      *
-     * @param first how many such subtrees come before them
-     * @throws IllegalArgumentException if the ledger has fewer blocks
-     * @throws CorruptionException if the tree's files are damaged
+     * @param first the index of the first subtree among those of that height, from 0
+     * @throws IllegalArgumentException if the ledger has too few blocks
+     * @throws CorruptionException if the tree's files are corrupt
      * @throws IOException if the tree is unavailable ({@link #failure})
      */
     public List<Hash> subtrees(int height, long first, int count) throws IOException {
@@ -480,7 +520,7 @@ public final class LedgerTree implements Closeable {
         MerkleTree above = new MerkleTree(first, before);
         row.forEach(above::append);
         if (!above.root().equals(root)) {
-            throw damaged(
+            throw diagnoseCorruption(
                     size,
                     LongStream.range(first, first + count)
                             .map(index -> index << height)
@@ -489,8 +529,11 @@ public final class LedgerTree implements Closeable {
         return row;
     }
 
-    /** Finds the damage in the files, schedules a rebuild, and returns an exception with the location. */
-    private CorruptionException damaged(long size, long... leaves) throws IOException {
+    /**
+     * Handles a proof that failed its check: searches the files for wrong hashes above {@code leaves}, and returns an
+     * exception with their location. A writable tree also schedules a rebuild.
+     */
+    private CorruptionException diagnoseCorruption(long size, long... leaves) throws IOException {
         nodes.forgetGroups();
         TreeNodes.NodeMismatch mismatch = null;
         for (long leaf : leaves) {
@@ -524,7 +567,8 @@ public final class LedgerTree implements Closeable {
     }
 
     /**
-     * Records the size of the tree if enough has changed, so that the next open starts there. Never throws.
+     * Syncs the tree's files and writes {@code STATE}, so that the next open resumes from {@code synced}. Does nothing
+     * if the tree has grown little since the last time. Never throws: a failure disables the tree.
      *
      * @param synced a point up to which the ledger is synced
      */
@@ -548,19 +592,20 @@ public final class LedgerTree implements Closeable {
     }
 
     /**
-     * Schedules a rebuild of the tree from the ledger, for a caller who knows that the tree does not match the blocks.
+     * Schedules a complete rebuild of the tree from the ledger. Call this after finding that the tree does not match
+     * the blocks.
      *
-     * @throws IOException if the record cannot be deleted
+     * @throws IOException if the {@code STATE} file cannot be deleted
      */
     public void discard() throws IOException {
         synchronized (recordLock) {
             discarded = true;
             TreeFormat.deleteState(fileSystem, directory);
         }
-        onTrouble.run();
+        repairListener.run();
     }
 
-    /** Closes the files without changing them. */
+    /** Closes the tree's files without writing the hashes that are only in memory. */
     @Override
     public void close() throws IOException {
         synchronized (recordLock) {

@@ -7,31 +7,34 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Checks the values of blocks against their entries when some values were erased. A salted value that is missing or
- * half overwritten is not corruption if a later entry of {@code _erasures} erased it. A value without a salt can never
- * be missing.
+ * Verifies blocks' values against their digests, and matches missing values with erasures. A salted value that is
+ * missing or partly overwritten is not corruption if a later entry of {@code _erasures} erased it. A missing unsalted
+ * value is always corruption.
  *
- * <p>It keeps three bits for each entry near an erased value. Threading: one thread.
+ * <p>The state is three sparse bitmaps, which take three bits for each entry near an erased value.
+ *
+ * <p>Threading: not thread-safe.
  */
 public final class MissingValueCheck {
     private static final String ERASURES = "_erasures";
 
-    /** Sequence numbers of missing or damaged values. */
+    /** The sequence numbers of salted values that are erased on disk, partly overwritten or corrupt. */
     private final SequenceSet absent = new SequenceSet();
 
-    /** Those of them that are completely erased. */
-    private final SequenceSet gone = new SequenceSet();
+    /** The sequence numbers in {@link #absent} whose values are completely overwritten and marked as erased. */
+    private final SequenceSet overwritten = new SequenceSet();
 
     /** Sequence numbers of the values that entries of {@code _erasures} erased. */
     private final SequenceSet erased = new SequenceSet();
 
-    /** Creates an instance that has seen no block yet. */
+    /** Creates a check to which no block has been added yet. */
     public MissingValueCheck() {}
 
     /**
-     * Checks the values of a block, and records which values its entries erase.
+     * Verifies a block's values. Records which salted values are missing, and which values the block's
+     * {@code _erasures} entries erase.
      *
-     * @throws CorruptionException if a value that cannot have been erased does not match its entry
+     * @throws CorruptionException if an unsalted value does not match its digest
      */
     public void block(LedgerBlock block) throws IOException {
         for (int i = 0; i < block.entryCount(); i++) {
@@ -39,7 +42,7 @@ public final class MissingValueCheck {
             if (leaf.kind() != EntryLeaf.KIND_PUT) {
                 continue;
             }
-            if (!isThere(block, i, leaf)) {
+            if (!checkPresent(block, i, leaf)) {
                 absent.add(block.header().firstSequence() + i);
             } else if (leaf.table().toString().equals(ERASURES) && leaf.key().length == Long.BYTES) {
                 long sequence = ByteBuffer.wrap(leaf.key()).getLong();
@@ -50,14 +53,14 @@ public final class MissingValueCheck {
         }
     }
 
-    private boolean isThere(LedgerBlock block, int index, EntryLeaf leaf) throws CorruptionException {
+    private boolean checkPresent(LedgerBlock block, int index, EntryLeaf leaf) throws CorruptionException {
         try {
             StoredValue value = block.value(index);
             if (!value.isErased() && leaf.digestMatches(value.salt(), value.value())) {
                 return true;
             }
             if (value.isErased()) {
-                gone.add(block.header().firstSequence() + index);
+                overwritten.add(block.header().firstSequence() + index);
             }
         } catch (CorruptionException e) {
             if (leaf.saltLength() == 0) {
@@ -70,60 +73,66 @@ public final class MissingValueCheck {
         return false;
     }
 
-    /** Whether no value was missing. */
+    /** Returns true if no value was missing in the blocks checked so far. */
     boolean none() {
         return absent.isEmpty();
     }
 
-    /** Number of values that were missing. */
+    /** Returns the number of missing values in the blocks checked so far. */
     long missing() {
         return absent.size();
     }
 
-    /** Whether exactly the same values were missing in another instance. */
+    /** Returns whether this check and {@code other} found exactly the same values missing. */
     boolean lacksSameValues(MissingValueCheck other) {
         return missing() == other.missing() && absent.stream().allMatch(other.absent::contains);
     }
 
-    /** Whether a missing value is completely erased, and not only damaged. */
+    /** Returns whether any missing value is completely erased on disk, as opposed to corrupt or partly overwritten. */
     boolean anyGone() {
-        return !gone.isEmpty();
+        return !overwritten.isEmpty();
     }
 
-    /** Adds the findings of another instance. */
+    /** Merges the missing values and erasures that {@code other} has found into this check. */
     void add(MissingValueCheck other) {
         other.absent.stream().forEach(absent::add);
-        other.gone.stream().forEach(gone::add);
+        other.overwritten.stream().forEach(overwritten::add);
         other.erased.stream().forEach(erased::add);
     }
 
-    /** Whether an entry seen so far erased the value with this sequence number. */
+    /**
+     * Returns whether an {@code _erasures} entry in the blocks checked so far erases the value with this sequence
+     * number.
+     */
     boolean isErased(long sequence) {
         return erased.contains(sequence);
     }
 
-    /** Whether the entries seen so far erased all values that are missing in another instance. */
+    /** Returns whether the erasures that this check has found cover all values that {@code other} found missing. */
     boolean explains(MissingValueCheck other) {
         return other.absent.stream().allMatch(erased::contains);
     }
 
-    /** Sequence numbers of missing values that no entry erased. */
+    /** Returns the sequence numbers of the missing values that no entry in the checked blocks erases. */
     public SequenceSet unexplained() {
         SequenceSet unexplained = new SequenceSet();
         absent.stream().filter(each -> !erased.contains(each)).forEach(unexplained::add);
         return unexplained;
     }
 
-    /** Number of values that entries erased, whether they are still on disk or not. */
+    /**
+     * Returns the number of values that the checked blocks' {@code _erasures} entries erase, whether or not they are
+     * still on disk.
+     */
     public long erased() {
         return erased.size();
     }
 
     /**
-     * Number of erased values that are not known to be gone from the disk: they are still there, perhaps in part, or
-     * were not checked.
+     * Returns the number of erased values that are not known to be overwritten: they are still wholly or partly on
+     * disk, or their blocks were not checked.
      */
     long erasedNotGone() {
-        return erased.stream().filter(each -> !gone.contains(each)).count();
+        return erased.stream().filter(each -> !overwritten.contains(each)).count();
     }
 }

@@ -17,23 +17,29 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Packs the sealed segments of a ledger. The caller decides when. A packed file reads as the same bytes as the file
- * that it replaces, so no place in the index changes.
+ * Compresses ("packs") the sealed segments of a ledger, when the caller requests it. A compressed file reads as the
+ * same bytes as the file that it replaces, so the value locations in the index stay valid.
  *
- * <p>The old file goes only after three checks: its blocks match their hashes and digests, they lead to the header of
- * the next segment, and the new file gives the same bytes when both are read from the disk.
+ * <p>The old file is replaced only after three checks: its blocks match their hashes and digests, they chain to the
+ * next segment's header, and both files return the same bytes when read from disk.
  *
- * <p>Threading: any thread; {@link #pack} only with the segment taken at the {@link #gate}.
+ * <p>Threading: thread-safe. The caller of {@link #pack} must have entered the {@link #gate} for that segment.
  */
 public final class PackedSegments {
-    /** Packed reads are slower, so a segment stays as it is unless it shrinks by this part. */
-    private static final int GAIN_PART = 8;
+    /**
+     * A segment is compressed only if that saves at least 1/8 of its size, because reads from compressed segments are
+     * slower.
+     */
+    private static final int MIN_SAVING_DIVISOR = 8;
 
     private static final int SAMPLES = 8;
     private static final int DICTIONARY_LENGTH = 8 << 10;
 
-    /** The dictionary is stored twice, so it may be only this part of a small segment. */
-    private static final int DICTIONARY_PART = 64;
+    /**
+     * The Deflate dictionary may take at most 1/64 of the segment's size. That matters for small segments, because the
+     * file stores the dictionary twice.
+     */
+    private static final int DICTIONARY_SIZE_DIVISOR = 64;
 
     private final FileSystem fileSystem;
     private final Path directory;
@@ -50,7 +56,11 @@ public final class PackedSegments {
         return gate;
     }
 
-    /** As {@link SegmentFile#outline}. The ledger must have the sequence. */
+    /**
+     * Returns the header and authors of the block that contains {@code sequence}, without decompressing its entries.
+     * Returns null unless the block is in a compressed segment that stores them separately. The sequence must be in the
+     * ledger.
+     */
     public @Nullable BlockOutline outline(long sequence) throws IOException {
         try (Segment segment = pool.acquire(pool.segmentOfSequence(sequence))) {
             return segment.file().outline(sequence);
@@ -63,7 +73,7 @@ public final class PackedSegments {
         }
     }
 
-    /** Whether a segment is neither packed, nor known not to shrink. */
+    /** Returns whether a segment still needs compressing: it is neither compressed, nor marked as incompressible. */
     public boolean isDue(long number) throws IOException {
         return !fileSystem.exists(marker(number)) && !isPacked(number);
     }
@@ -77,24 +87,27 @@ public final class PackedSegments {
     }
 
     /**
-     * Replaces a segment that has a successor by a packed file, or marks it as one that does not shrink. Whatever
-     * happens, the caller must then call {@link SegmentReplacement#removeCopies}, unless {@code undecided} was called.
+     * Replaces a segment that has a successor by a compressed file, or marks the segment as incompressible if that
+     * saves too little. Afterwards, even after a failure, the caller must call {@link SegmentReplacement#removeCopies},
+     * unless {@code undecided} was called.
      *
-     * @param progress receives the numbers of bytes that were read, before they are written. It may throw to give up
-     * @param undecided as for {@link SegmentReplacement#install}
-     * @throws CorruptionException if the segment is damaged, an erasure in it is half done, or the new file differs
+     * @param progress receives each increment of bytes read, before they are written. It may throw to cancel the
+     *     compression
+     * @param undecided called if the rename could not be synced, as in {@link SegmentReplacement#install}
+     * @throws CorruptionException if the segment is corrupt, contains a partly erased value, or differs from the new
+     *     file
      */
     public void pack(long number, LongConsumer progress, Consumer<IOException> undecided) throws IOException {
         long size = fileSystem.size(path(number));
         SegmentReplacement replacement = new SegmentReplacement(fileSystem, path(number));
         Packing packing = new Packing(number, dictionary(number, size), progress);
-        if (replacement.prepare(packing, size - size / GAIN_PART, progress)) {
+        if (replacement.prepare(packing, size - size / MIN_SAVING_DIVISOR, progress)) {
             pool.install(number, replacement, packing.erasable, cause -> {
                 gate.shut(cause);
                 undecided.accept(cause);
             });
         } else {
-            // If a crash loses the marker, the segment is only measured again.
+            // The marker is not synced. If a crash loses it, compression is merely attempted again.
             fileSystem.create(marker(number)).close();
         }
     }
@@ -142,13 +155,13 @@ public final class PackedSegments {
     }
 
     /**
-     * Samples of the large values of a segment, as they are stored. It takes none that has a salt, so nothing in it is
-     * ever erased.
+     * Builds a Deflate dictionary from the stored value frames of evenly spaced blocks in a segment. Salted values are
+     * excluded, so the dictionary never contains erasable data.
      */
     private byte[] dictionary(long number, long size) throws IOException {
         long first = pool.header(number).firstHeight();
         long blocks = pool.header(number + 1).firstHeight() - first;
-        int length = (int) Math.min(DICTIONARY_LENGTH, size / DICTIONARY_PART);
+        int length = (int) Math.min(DICTIONARY_LENGTH, size / DICTIONARY_SIZE_DIVISOR);
         ByteWriter dictionary = new ByteWriter(length);
         try (Segment segment = pool.acquire(number)) {
             SegmentReader reader = new SegmentReader(segment, SegmentReader.SMALL_WINDOW);
@@ -165,9 +178,9 @@ public final class PackedSegments {
 
     private static void addSamples(LedgerBlock block, ByteWriter dictionary, int upTo) {
         for (int i = 0; i < block.entryCount() && dictionary.size() < upTo; i++) {
-            ValueLocation place = block.valuePlace(i);
-            if (place != null && place.saltLength() == 0) {
-                int at = (int) (place.offset() - block.place().offset());
+            ValueLocation location = block.valuePlace(i);
+            if (location != null && location.saltLength() == 0) {
+                int at = (int) (location.offset() - block.place().offset());
                 dictionary.bytes(block.array(), at, Math.min(block.valueFrameLength(i), upTo - dictionary.size()));
             }
         }

@@ -6,10 +6,11 @@ import io.blockdb.proof.MerkleTree;
 import java.util.List;
 
 /**
- * The parts of a block that depend only on its entries: their Merkle tree and the compressed small values. The writer
- * of a large batch computes them outside the commit lock. The committer uses them only if the block {@link #matches}.
+ * The parts of a block that depend only on its entries: their Merkle tree and the compressed inline values. The thread
+ * that writes a large batch computes them outside the commit lock. The committer uses them only if the block that it
+ * builds {@link #matches}.
  *
- * <p>Threading: the writer creates it, and the committer uses it once.
+ * <p>Threading: created by the writing thread, and then used once by the committer.
  */
 public final class PreparedBlock {
     private final List<BlockEntry> entries;
@@ -18,7 +19,10 @@ public final class PreparedBlock {
     final int inlineValueLimit;
     final int smallRawLength;
 
-    /** The small values as the frame stores them: compressed if they are shorter than {@link #smallRawLength}. */
+    /**
+     * The inline values as the frame stores them. They are LZ4-compressed if the array is shorter than
+     * {@link #smallRawLength}.
+     */
     final byte[] smallStored;
 
     public PreparedBlock(List<BlockEntry> entries, int inlineValueLimit) {
@@ -35,11 +39,11 @@ public final class PreparedBlock {
     }
 
     /**
-     * Whether a block consists of exactly the prepared entries. Only one entry without a value may follow them: that of
-     * the batch's request id cannot be prepared, because it contains the time of the block.
+     * Returns whether {@code block} consists of exactly the prepared entries, optionally followed by one entry without
+     * a value. That allows for the entry of the batch's request id, which cannot be prepared because it contains the
+     * block's timestamp.
      */
-    @SuppressWarnings(
-            "ReferenceEquality") // The committer passes on the writer's objects, unless it has changed an entry.
+    @SuppressWarnings("ReferenceEquality") // Unchanged entries are the very objects that the writer prepared.
     public boolean matches(List<BlockEntry> block) {
         int more = block.size() - entries.size();
         if (more != 0 && (more != 1 || block.get(entries.size()).valueLength() > 0)) {
@@ -53,7 +57,10 @@ public final class PreparedBlock {
         return true;
     }
 
-    /** The root of a block that {@link #matches}. */
+    /**
+     * Returns the Merkle root of the entries in {@code block}, for which {@link #matches} must be true. Call this only
+     * once.
+     */
     public Hash root(List<BlockEntry> block) {
         assert tree.size() == entries.size() : "used twice";
         if (block.size() > entries.size()) {

@@ -7,10 +7,10 @@ import io.blockdb.segments.FrameIndex;
 import java.io.IOException;
 
 /**
- * The bytes of a block's frame, of which only the head has been checked. So one thread can read frames while others
- * decode them.
+ * The undecoded bytes of a block's frame, of which only the head has been checked. It lets one thread read frames while
+ * others decode them.
  *
- * <p>Threading: immutable; can be passed between threads.
+ * <p>Threading: immutable.
  */
 public final class RawBlock {
     private final String file;
@@ -25,59 +25,64 @@ public final class RawBlock {
         this.frame = frame;
     }
 
-    /** The name of the segment's file in messages. */
+    /** Returns the name of the segment's file, for messages. */
     public String file() {
         return file;
     }
 
-    /** Offset of the frame in the segment, in bytes. */
+    /** Returns the frame's byte offset in its segment. */
     public long offset() {
         return head.offset();
     }
 
-    /** The block's height, from the frame head. */
+    /** Returns the block's height according to the frame head. */
     public long height() {
         return head.height();
     }
 
-    /** Length of the frame in bytes. */
+    /** Returns the number of bytes that the frame takes in its segment. */
     public int frameLength() {
         return head.frameLength();
     }
 
-    /** The frame as the segment has it. It must not be modified. */
+    /** Returns the frame exactly as the segment stores it, in full or short form. The array must not be modified. */
     byte[] bytes() {
         return frame;
     }
 
-    /** Whether damage is located in this frame. */
-    public boolean holds(CorruptionException damage) {
-        return damage.file().equals(file) && damage.offset() >= offset() && damage.offset() < offset() + frameLength();
+    /** Returns whether the file and offset of {@code corruption} lie within this frame. */
+    public boolean holds(CorruptionException corruption) {
+        return corruption.file().equals(file)
+                && corruption.offset() >= offset()
+                && corruption.offset() < offset() + frameLength();
     }
 
-    /** Whether the block has the height and first sequence that a frame index names, or is too damaged to tell. */
-    boolean mayBe(FrameIndex.Start named) throws IOException {
+    /**
+     * Returns whether the block has the height and first sequence of a frame index entry. Also returns true if the
+     * block is too corrupt to decide that.
+     */
+    boolean mayBe(FrameIndex.Start indexed) throws IOException {
         if (!head.isShort()
-                && BlockHeader.entryCount(frame, FrameFormat.HEAD_LENGTH, named.height(), named.sequence()) > 0) {
+                && BlockHeader.entryCount(frame, FrameFormat.HEAD_LENGTH, indexed.height(), indexed.sequence()) > 0) {
             return true;
         }
         try {
             BlockHeader header = decode().header();
-            return header.height() == named.height() && header.firstSequence() == named.sequence();
+            return header.height() == indexed.height() && header.firstSequence() == indexed.sequence();
         } catch (CorruptionException reportedByWhoeverDecodesIt) {
             return true;
         }
     }
 
-    /** Id of the ledger to which the segment belongs. */
+    /** Returns the ledger id from the header of the block's segment. */
     LedgerId ledgerId() {
         return segment.ledgerId();
     }
 
     /**
-     * Checks and reads the block.
+     * Verifies the body's checksum and structure, and decodes the block. A short frame is expanded to a full one.
      *
-     * @throws CorruptionException if it is damaged
+     * @throws CorruptionException if the frame is corrupt
      */
     public LedgerBlock decode() throws IOException {
         return head.isShort()

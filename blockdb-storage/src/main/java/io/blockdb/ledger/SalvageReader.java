@@ -11,10 +11,10 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads valid blocks from a segment that may be damaged. Invalid blocks are treated as missing, and a missing file as
- * empty.
+ * Reads the valid blocks of a segment that may be corrupt, for a repair. It treats invalid blocks as missing, and a
+ * missing file as empty.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 final class SalvageReader implements Closeable {
     private final @Nullable Segment segment;
@@ -26,9 +26,9 @@ final class SalvageReader implements Closeable {
     }
 
     /**
-     * Opens the ledger's own segment with a given header, which may differ from the one in the file.
+     * Opens a segment of the ledger that is being repaired, using {@code header} instead of the header in the file.
      *
-     * @param path null if there is no readable file
+     * @param path the segment's file, or null if there is no usable one
      */
     static SalvageReader own(FileSystem fileSystem, @Nullable Path path, SegmentFormat.Header header)
             throws IOException {
@@ -36,7 +36,7 @@ final class SalvageReader implements Closeable {
                 path != null && fileSystem.exists(path) ? Segment.openAs(fileSystem, path, header) : null);
     }
 
-    /** Whether a file begins with a valid segment header, of any segment and ledger. */
+    /** Returns whether a file exists and begins with a valid segment header, of any segment and ledger. */
     static boolean hasHeader(FileSystem fileSystem, Path path) throws IOException {
         if (!fileSystem.exists(path)) {
             return false;
@@ -46,14 +46,14 @@ final class SalvageReader implements Closeable {
             int length = file.read(0, header, 0, header.length);
             SegmentFormat.parseHeader(path.toString(), header, length, SegmentFormat.getLong(header, 16));
             return true;
-        } catch (CorruptionException damaged) {
+        } catch (CorruptionException corrupt) {
             return false;
         }
     }
 
     /**
-     * Opens a copy of a segment. If it is a copy of another file, its blocks do not match the header's nonce and are
-     * treated as missing.
+     * Opens the backup copy of a segment, using {@code header} instead of the header in the file. If the file is a copy
+     * of a different segment, its frames have another nonce, and so count as missing.
      */
     static SalvageReader copy(FileSystem fileSystem, @Nullable Path path, SegmentFormat.Header header)
             throws IOException {
@@ -63,7 +63,7 @@ final class SalvageReader implements Closeable {
         return new SalvageReader(Segment.openAs(fileSystem, path, header));
     }
 
-    /** The nonce in the head of a segment's first frame, or null if that head is damaged. */
+    /** Returns the nonce in the head of a segment's first frame, or null if that head is corrupt. */
     static @Nullable Long nonceOfFirstFrame(FileSystem fileSystem, Path path) throws IOException {
         byte[] head = new byte[FrameFormat.HEAD_LENGTH];
         try (ReadableFile file = SegmentFile.open(fileSystem, path)) {
@@ -74,7 +74,10 @@ final class SalvageReader implements Closeable {
         }
     }
 
-    /** The block at a point, if it is valid, follows the point, and has all of its values; otherwise null. */
+    /**
+     * Returns the block at {@code point} if it is valid, continues the chain there, and has all its values. Otherwise
+     * returns null.
+     */
     @Nullable
     LedgerBlock blockAfter(LedgerPoint point) throws IOException {
         LedgerBlock block = blockAfterOrWithout(point);
@@ -86,7 +89,10 @@ final class SalvageReader implements Closeable {
         return values.none() ? block : null;
     }
 
-    /** Like {@link #blockAfter}, but values that can be erased may be missing or half overwritten. */
+    /**
+     * Returns the block at {@code point} if it is valid and continues the chain there, and otherwise null. Unlike in
+     * {@link #blockAfter}, salted values may be missing or partly overwritten.
+     */
     @Nullable
     LedgerBlock blockAfterOrWithout(LedgerPoint point) throws IOException {
         SegmentReader frames = reader;
@@ -101,7 +107,7 @@ final class SalvageReader implements Closeable {
             LedgerBlock block = checked(frames, offset);
             block.follow(point);
             return block;
-        } catch (CorruptionException notOne) {
+        } catch (CorruptionException corrupt) {
             return null;
         }
     }
@@ -114,7 +120,10 @@ final class SalvageReader implements Closeable {
         return block;
     }
 
-    /** The first valid block at or after a point, whatever block it follows; null if there is none. */
+    /**
+     * Searches from {@code point} on for the first valid block that has at least the point's height, without checking
+     * the chain. Returns null if there is none.
+     */
     @Nullable
     LedgerBlock nextGoodBehind(LedgerPoint point) throws IOException {
         SegmentReader frames = reader;
@@ -128,8 +137,8 @@ final class SalvageReader implements Closeable {
                 if (block.header().height() >= point.blocks()) {
                     return block;
                 }
-            } catch (CorruptionException notThis) {
-                // The head is undamaged, but the block is not. The next one may be.
+            } catch (CorruptionException corrupt) {
+                // The frame head is intact, but its block is corrupt. Try the next head.
             }
         }
         return null;
@@ -140,7 +149,10 @@ final class SalvageReader implements Closeable {
         return FrameHeadSearch.frames(segment::read, segment.header().nonce(), from);
     }
 
-    /** The largest number of durable blocks that a frame head from an offset on states. */
+    /**
+     * Returns the highest count of synced blocks in any intact frame head at or after {@code offset}, or 0 if there is
+     * no such head.
+     */
     long durableBlocksBehind(long offset) throws IOException {
         SegmentReader frames = reader;
         if (frames == null) {
@@ -152,13 +164,13 @@ final class SalvageReader implements Closeable {
             try {
                 durable = Math.max(durable, frames.headAt(at).durableBlocks());
             } catch (CorruptionException impossibleValues) {
-                // Such a head is no evidence.
+                // A head with impossible field values is not evidence of a sync.
             }
         }
         return durable;
     }
 
-    /** Whether the segment ends at a point with a valid seal. */
+    /** Returns whether the segment has a matching seal at {@code point}, and ends directly after that seal. */
     boolean endsWithSeal(LedgerPoint point) throws IOException {
         SegmentReader frames = reader;
         if (frames == null) {

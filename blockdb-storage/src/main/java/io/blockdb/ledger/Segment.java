@@ -18,32 +18,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A segment that is open for reading.
+ * A segment file that is open for reading.
  *
- * <p>Blocks are read with positional reads. Single values, and the heads on the way to a block, are copied from a
- * memory map after some reads, which takes a fifth of the time of a system call. If the map does not contain the whole
- * value or a page is missing, a positional read is used. So it is in a ledger that is larger than the memory
- * ({@link MapPolicy}), in a thin segment, and while the process has too many maps ({@link FileSystem#canMap}). Of a
- * packed segment, only single values are read from the map.
+ * <p>Blocks are read with positional reads. Once a segment has been read often enough, it is memory-mapped, and single
+ * values and the frame heads that a lookup passes are copied from the map. That takes a fifth of the time of a system
+ * call. For a compressed segment, only single values are read from the map.
  *
- * <p>A segment is shared, and its readers are counted: call {@link #acquire} before use and {@link #close} after it.
- * The pool that opened the segment retires it.
+ * <p>Positional reads are the fallback if the map does not cover the value or a page is unreadable. They are also used
+ * if the database is larger than memory ({@link MapPolicy}), if the segment is a thin file, and while the process has
+ * too many maps ({@link FileSystem#canMap}).
  *
- * <p>Threading: any thread.
+ * <p>A segment is shared and reference-counted: call {@link #acquire} before use, and {@link #close} afterwards. The
+ * file is closed once the segment has been {@link #retire retired} and the last reader has left.
+ *
+ * <p>Threading: thread-safe.
  */
 final class Segment implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(Segment.class);
 
     /**
-     * Number of values that are read before the file is mapped, so that a few reads do not cause the cost of mapping.
+     * The number of value reads after which the file is memory-mapped, so that a few reads do not pay the cost of
+     * mapping.
      */
     private static final int VALUES_BEFORE_MAP = 256;
-    /** A segment is mapped again after it has grown by this many bytes. */
+    /** The segment is remapped when a read lies this many bytes beyond the end of the current map. */
     private static final long GROWTH_BEFORE_MAP = 16 << 20;
-    /** Frames up to this length are read into a buffer that each thread reuses. */
+    /** Value frames of up to this many bytes are read into a reusable thread-local buffer. */
     private static final int BUFFER_LENGTH = 4 << 10;
 
-    /** Of a longer value only the start is read ahead, because the scan may end before it. */
+    /**
+     * The maximum number of bytes that are prefetched for one value, because the scan may end before it reads the
+     * value.
+     */
     private static final int PREFETCH_LENGTH_MAX = 64 << 10;
 
     private static final ThreadLocal<byte[]> BUFFER = ThreadLocal.withInitial(() -> new byte[BUFFER_LENGTH]);
@@ -53,24 +59,32 @@ final class Segment implements Closeable {
     private final String name;
     private final SegmentFormat.Header header;
     private final SegmentFile file;
-    /** The pool's logical time of the last use. */
+    /** The {@link SegmentPool}'s logical time of this segment's last use, for LRU eviction. */
     private volatile long lastUsed;
 
     private final ReaderCount readers = new ReaderCount();
 
-    /** Number of values read before the file is mapped. Concurrent increments may be lost. */
+    /**
+     * Counts reads until the file is memory-mapped. Concurrent increments may be lost, which only delays the mapping.
+     */
     private int valuesRead;
 
-    /** The {@link SegmentFile#packedSize} for which a map was last made. */
+    /**
+     * The length of the compressed file when it was last mapped, or 0. A different {@link SegmentFile#packedSize} means
+     * that the file was replaced.
+     */
     private volatile long packedSizeMapped;
 
-    /** The newest map, or null if there is none yet. */
+    /** The newest memory map of the file, or null if there is none yet. */
     private volatile @Nullable MappedFile map;
 
     @GuardedBy("this")
     private final List<MappedFile> maps = new ArrayList<>();
 
-    /** Null if this segment is not mapped: it is not shared, a map would block changes, or an attempt has failed. */
+    /**
+     * Decides whether reads use a memory map. Null if this segment is never mapped: it has a single user, a map would
+     * prevent changes to the file (Windows), or mapping has failed.
+     */
     private volatile @Nullable MapPolicy policy;
 
     @GuardedBy("this")
@@ -84,7 +98,7 @@ final class Segment implements Closeable {
         this.file = file;
     }
 
-    /** Opens a segment that may be mapped, checks its header, and acquires it for the caller. */
+    /** Opens a shared segment that may be memory-mapped, checks its header, and acquires it for the caller. */
     static Segment open(FileSystem fileSystem, Path directory, long number, MapPolicy policy) throws IOException {
         Path path = directory.resolve(SegmentFormat.fileName(number));
         boolean mayMap = !fileSystem.protectsOpenFiles();
@@ -97,8 +111,8 @@ final class Segment implements Closeable {
     }
 
     /**
-     * Linux takes a read at offset 0 for the start of a scan, and fetches four pages. This asks for the first one
-     * alone.
+     * Prefetches only the first page of a segment. Linux would otherwise treat the header's read at offset 0 as the
+     * start of a sequential scan, and fetch four pages.
      */
     private static void prefetchHeader(FileSystem fileSystem, Path path) {
         try (MappedFile mapped = fileSystem.map(path)) {
@@ -111,8 +125,8 @@ final class Segment implements Closeable {
     }
 
     /**
-     * Opens a segment in a file with any name, for use by one thread. Messages contain that name. Reads go to the disk
-     * if the file system allows it. Closing the segment closes the file.
+     * Opens the file at {@code path}, which may have any name, as segment {@code number} for one thread. Messages use
+     * that path. Reads bypass the page cache if the file system allows that. Closing the segment closes the file.
      */
     static Segment openFile(FileSystem fileSystem, Path path, long number) throws IOException {
         Segment segment = open(fileSystem, path, path.toString(), number, SegmentFile.openUncached(fileSystem, path));
@@ -120,7 +134,10 @@ final class Segment implements Closeable {
         return segment;
     }
 
-    /** Opens a segment for use by the caller only, with a given header, which may differ from the one in the file. */
+    /**
+     * Opens a segment for the caller's exclusive use, with {@code header} instead of the header in the file, which is
+     * not checked. Closing the segment closes the file.
+     */
     static Segment openAs(FileSystem fileSystem, Path path, SegmentFormat.Header header) throws IOException {
         Segment segment = new Segment(fileSystem, path, path.toString(), header, SegmentFile.open(fileSystem, path));
         segment.readers.enter();
@@ -128,7 +145,10 @@ final class Segment implements Closeable {
         return segment;
     }
 
-    /** Like {@link #open}, for use by one thread. Reads go to the disk if the file system allows it. */
+    /**
+     * Opens a segment for one thread, checks its header, and acquires it. Reads bypass the page cache if the file
+     * system allows that.
+     */
     static Segment openUncached(FileSystem fileSystem, Path directory, long number) throws IOException {
         Path path = directory.resolve(SegmentFormat.fileName(number));
         return open(fileSystem, path, displayName(number), number, SegmentFile.openUncached(fileSystem, path));
@@ -149,17 +169,17 @@ final class Segment implements Closeable {
         }
     }
 
-    /** The name of a segment in messages: its path in the data directory. */
+    /** Returns a segment's path relative to the data directory, for messages. */
     static String displayName(long number) {
         return "ledger/" + SegmentFormat.fileName(number);
     }
 
-    /** The location of a segment's first frame. */
+    /** Returns the location of a segment's first frame, directly after the header. */
     static BlockPlace beginOf(long number) {
         return new BlockPlace(number, SegmentFormat.HEADER_LENGTH);
     }
 
-    /** Whether all reads of this segment go to the disk. */
+    /** Returns whether this segment's reads bypass the page cache. */
     boolean isDirect() {
         return file.isDirect();
     }
@@ -192,12 +212,18 @@ final class Segment implements Closeable {
         return file.read(offset, target, at, length);
     }
 
-    /** As {@link SegmentFile#readAtLeast}, for a whole array. */
+    /**
+     * Reads from {@code offset} into {@code target}, and returns the number of bytes read. That is at least
+     * {@code least} unless the segment ends earlier, and at most the array's length.
+     */
     int readAtLeast(long offset, byte[] target, int least) throws IOException {
         return file.readAtLeast(offset, target, 0, least, target.length, () -> false);
     }
 
-    /** Like {@link #readAtLeast}, but from the map if there is one. */
+    /**
+     * Reads between {@code least} and {@code most} bytes from {@code offset} into {@code target}, from the memory map
+     * if possible. Returns the number of bytes read, which is below {@code least} only at the end of the segment.
+     */
     int lookUp(long offset, byte[] target, int least, int most) throws IOException {
         if (readMapped(offset, target, most)) {
             return most;
@@ -206,81 +232,92 @@ final class Segment implements Closeable {
         return file.readAtLeast(offset, target, 0, least, most, () -> mapped != null && confirms(mapped));
     }
 
-    /** Reads a value that has its own frame, without reading anything else. */
-    StoredValue readValue(ValueLocation place) throws IOException {
-        byte[] frame = file.isPacked() ? file.packedValue(place.offset(), packedMap()) : null;
+    /** Reads and checks one value frame, without reading the rest of its block. */
+    StoredValue readValue(ValueLocation location) throws IOException {
+        byte[] frame = file.isPacked() ? file.packedValue(location.offset(), packedMap()) : null;
         if (frame != null) {
             return ValueFrameFormat.parse(
-                    name, place.offset(), frame, 0, frame.length, place.valueLength(), place.saltLength(), false);
+                    name,
+                    location.offset(),
+                    frame,
+                    0,
+                    frame.length,
+                    location.valueLength(),
+                    location.saltLength(),
+                    false);
         }
-        int lengthMax = ValueFrameFormat.lengthMax(place.valueLength(), place.saltLength());
+        int lengthMax = ValueFrameFormat.lengthMax(location.valueLength(), location.saltLength());
         byte[] bytes = lengthMax <= BUFFER_LENGTH ? BUFFER.get() : new byte[lengthMax];
-        // A packed file unpacks the whole frame for its head.
-        int length = lookUp(place.offset(), bytes, ValueFrameFormat.HEAD_LENGTH, lengthMax);
+        // Requiring only the head is enough: a compressed segment then decompresses and returns the whole value frame.
+        int length = lookUp(location.offset(), bytes, ValueFrameFormat.HEAD_LENGTH, lengthMax);
         if (length < ValueFrameFormat.HEAD_LENGTH) {
-            throw new CorruptionException(name, place.offset(), lengthMax, "the segment ends before this value");
+            throw new CorruptionException(name, location.offset(), lengthMax, "the segment ends before this value");
         }
         try {
             return ValueFrameFormat.parse(
-                    name, place.offset(), bytes, 0, length, place.valueLength(), place.saltLength(), false);
+                    name, location.offset(), bytes, 0, length, location.valueLength(), location.saltLength(), false);
         } catch (CorruptionException e) {
             throw file.explain(e);
         }
     }
 
     /**
-     * The map from which to read a value of a packed file, or null. It is renewed once after each replacement of the
-     * file.
+     * Returns the memory map from which to read a compressed segment's values, or null to use system calls. The file is
+     * remapped once after each replacement.
      */
     private @Nullable MappedFile packedMap() {
-        MapPolicy deciding = policy;
-        if (deciding == null || !deciding.usesMaps()) {
+        MapPolicy mapPolicy = policy;
+        if (mapPolicy == null || !mapPolicy.usesMaps()) {
             return null;
         }
         MappedFile mapped = map;
         long size = file.packedSize();
         if (packedSizeMapped != size && ++valuesRead > VALUES_BEFORE_MAP) {
-            mapped = mapAgain(mapped, deciding);
+            mapped = mapAgain(mapped, mapPolicy);
             packedSizeMapped = mapped == null ? 0 : size;
         }
         return mapped;
     }
 
     /**
-     * A map that contains these bytes, or null. It may be used until the segment is released. Ask {@link #confirms}
-     * after a copy.
+     * Returns a memory map that covers this byte range, or null if the caller must use a system call. The map is usable
+     * until the segment is released. After copying from it, call {@link #confirms}.
      */
     @Nullable
     MappedFile mapWith(long offset, int length) {
-        MapPolicy deciding = policy;
-        if (deciding == null || !deciding.usesMaps() || file.isRewritten()) {
+        MapPolicy mapPolicy = policy;
+        if (mapPolicy == null || !mapPolicy.usesMaps() || file.isRewritten()) {
             return null;
         }
         MappedFile mapped = map;
         if (mapped == null ? ++valuesRead > VALUES_BEFORE_MAP : offset >= mapped.size() + GROWTH_BEFORE_MAP) {
-            mapped = mapAgain(mapped, deciding);
+            mapped = mapAgain(mapped, mapPolicy);
         }
         return mapped == null || offset + length > mapped.size() ? null : mapped;
     }
 
-    /** Starts to read a value into the system's cache. The map only names the pages for that. */
-    void prefetch(ValueLocation place) {
+    /**
+     * Asks the operating system to read a value into the page cache, without waiting. The memory map serves only to
+     * identify the pages for that request.
+     */
+    void prefetch(ValueLocation location) {
         if (policy == null || file.isRewritten() || !fileSystem.canPrefetch()) {
             return;
         }
         MappedFile mapped = map;
-        if (mapped == null || place.offset() >= mapped.size() + GROWTH_BEFORE_MAP) {
+        if (mapped == null || location.offset() >= mapped.size() + GROWTH_BEFORE_MAP) {
             mapped = mapAgain(mapped, null);
         }
-        int length = Math.min(PREFETCH_LENGTH_MAX, ValueFrameFormat.lengthMax(place.valueLength(), place.saltLength()));
-        if (mapped != null && place.offset() + length <= mapped.size()) {
-            mapped.prefetch(place.offset(), length);
+        int length = Math.min(
+                PREFETCH_LENGTH_MAX, ValueFrameFormat.lengthMax(location.valueLength(), location.saltLength()));
+        if (mapped != null && location.offset() + length <= mapped.size()) {
+            mapped.prefetch(location.offset(), length);
         }
     }
 
     /**
-     * Whether bytes that were just copied from a map count. They do not once a thin or packed file has replaced the
-     * segment.
+     * Returns whether bytes that were just copied from {@code mapped} are valid. They are invalid if the map shows a
+     * thin or compressed file, or an old file that is being wiped after its replacement.
      */
     boolean confirms(MappedFile mapped) {
         return SegmentFile.isWhole(mapped, header.version());
@@ -292,7 +329,8 @@ final class Segment implements Closeable {
             return false;
         }
         try {
-            // The check for a missing page is slow. The one in confirms covers the copy too.
+            // copy() omits the slow check for an unreadable page. confirms() makes that check, which covers the copy
+            // too.
             mapped.copy(offset, target, 0, length);
             return confirms(mapped);
         } catch (IOException | InternalError e) {
@@ -302,23 +340,23 @@ final class Segment implements Closeable {
     }
 
     /**
-     * Maps the file, unless another thread has replaced the map {@code over}. Returns the newest map, or null if the
-     * file may not be mapped now.
+     * Maps the file again, unless another thread has already replaced the {@code stale} map. Returns the newest map, or
+     * null if the file may not be mapped now.
      *
-     * @param deciding may refuse the map; null if nothing will be read from it
+     * @param mapPolicy may veto the mapping; null if the map is only for prefetching
      */
-    private @Nullable MappedFile mapAgain(@Nullable MappedFile over, @Nullable MapPolicy deciding) {
+    private @Nullable MappedFile mapAgain(@Nullable MappedFile stale, @Nullable MapPolicy mapPolicy) {
         if (!fileSystem.canMap()) {
             valuesRead = 0;
             return null;
         }
-        return replaceMap(over, deciding);
+        return replaceMap(stale, mapPolicy);
     }
 
-    private synchronized @Nullable MappedFile replaceMap(@Nullable MappedFile over, @Nullable MapPolicy deciding) {
-        if (map == over) {
+    private synchronized @Nullable MappedFile replaceMap(@Nullable MappedFile stale, @Nullable MapPolicy mapPolicy) {
+        if (map == stale) {
             try {
-                if (deciding != null && !deciding.review(size())) {
+                if (mapPolicy != null && !mapPolicy.review(size())) {
                     return null;
                 }
                 MappedFile mapped = fileSystem.map(path);
@@ -332,7 +370,10 @@ final class Segment implements Closeable {
         return map;
     }
 
-    /** Acquires the segment for reading. Returns false if it was retired. */
+    /**
+     * Adds a reference to the segment, which {@link #close} releases. Returns false, and adds none, if the segment has
+     * been retired.
+     */
     boolean acquire() throws IOException {
         if (readers.enter()) {
             return true;
@@ -341,32 +382,33 @@ final class Segment implements Closeable {
         return false;
     }
 
-    /** Records the logical time of a use. */
+    /** Records the pool's logical time of a use, for LRU eviction. */
     void usedAt(long time) {
         if (lastUsed != time) {
             lastUsed = time;
         }
     }
 
-    /** The logical time of the last use. */
+    /** Returns the pool's logical time of the segment's last use. */
     long lastUsed() {
         return lastUsed;
     }
 
-    /** Whether nobody is reading it. */
+    /** Returns whether no reader currently holds the segment. */
     boolean isIdle() {
         return readers.readers() == 0;
     }
 
     /**
-     * Retires the segment: it cannot be acquired any more, and the file is closed when the last reader has finished.
+     * Prevents further {@link #acquire} calls from succeeding, and closes the file once the last reader has released
+     * the segment.
      */
     void retire() throws IOException {
         readers.shut();
         closeIfUnused();
     }
 
-    /** Releases the segment. */
+    /** Releases the caller's reference. Closes the file if that was the last reference to a retired segment. */
     @Override
     public void close() throws IOException {
         readers.leave();

@@ -15,12 +15,12 @@ import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
 /**
- * A segment: one file of the ledger, {@code ledger/0000000001.seg} and so on, numbered from 1 without gaps. Segments
- * cannot be rebuilt from other data.
+ * The format of a <i>segment</i>, one file of the ledger. Segments are named {@code ledger/0000000001.seg} and so on,
+ * numbered from 1 without gaps. They cannot be rebuilt from other data.
  *
- * <p>A segment consists of a header, frames ({@link FrameFormat}) and, if there is a next segment, a seal. Each frame
- * begins at a multiple of 8 bytes, directly after the previous one. The last segment may have zeros written ahead of
- * use, so zeros up to the end of the file mark the end of the ledger. All numbers are big-endian.
+ * <p>A segment consists of a header, frames ({@link FrameFormat}) and, if there is a next segment, a footer called the
+ * <i>seal</i>. Each frame begins at a multiple of 8 bytes, directly after the previous one. The last segment may be
+ * preallocated with zeros, so zeros up to the end of the file mark the end of the ledger. All numbers are big-endian.
  *
  * <pre>
  * header, 96 bytes                                      seal, 88 bytes
@@ -40,22 +40,22 @@ import java.util.zip.CRC32C;
  *
  * <p>Checksums: those of the header and the seal cover everything except the magic, which is compared, and the checksum
  * itself. Later versions must keep the header's length and the positions of its first three fields, so that a reader
- * can distinguish them from damage.
+ * can distinguish a newer version from corruption.
  *
  * <p>Torn writes: the header and the directory entry are synced before the first frame is written, so a segment without
  * a valid header contains no frame. A segment is sealed, truncated to its length and synced before the next one is
- * created. So only the last segment can end in a torn write, and every segment with a successor, even an empty file,
+ * created. So only the last segment can end in a torn write, and every segment that has a successor, even an empty one,
  * ends with its seal.
  *
- * <p>History: version 1, BlockDB 0.1. Version 2 may also have short frames ({@link ShortFrameFormat}). Version 3 is a
- * thin file, and version 4 a packed one. {@link io.blockdb.segments.SegmentFile} reads both as the segment that they
- * were made from.
+ * <p>Versions: BlockDB 0.1 writes version 1. Version 2 may also contain short frames ({@link ShortFrameFormat}).
+ * Version 3 is a thin file, which omits the zeros of erased values, and version 4 is a compressed file.
+ * {@link io.blockdb.segments.SegmentFile} reads both as the original segment.
  */
 final class SegmentFormat {
-    /** Stored on disk, never change. */
+    /** The first eight bytes of a segment, "BLOCKDBL". Part of the file format, so it must never change. */
     static final long MAGIC = 0x424c4f434b44424cL;
 
-    /** Stored on disk, never change. */
+    /** The first four bytes of a seal, "BDBS". Part of the file format, so it must never change. */
     static final int SEAL_MAGIC = 0x42444253;
 
     static final int VERSION = 2;
@@ -68,7 +68,9 @@ final class SegmentFormat {
 
     private SegmentFormat() {}
 
-    /** The header of a segment. */
+    /**
+     * The decoded header of a segment. {@code previousHash} is the hash of the block before the segment's first one.
+     */
     record Header(
             int version,
             long fileNumber,
@@ -78,14 +80,20 @@ final class SegmentFormat {
             Hash previousHash,
             LedgerId ledgerId) {
 
-        /** Whether a segment with this header can begin at a point. */
+        /**
+         * Returns whether this segment continues the chain at {@code point}: its first height, first sequence and
+         * previous hash must match.
+         */
         boolean follows(LedgerPoint point) {
             return firstHeight == point.blocks()
                     && firstSequence == point.entries()
                     && previousHash.equals(point.lastHash());
         }
 
-        /** The point at the start of the segment, as far as the header tells. */
+        /**
+         * Returns the point at the start of the segment. The header stores neither the previous block's timestamp,
+         * which the caller supplies, nor its consensus position, which is left empty.
+         */
         LedgerPoint start(long timestamp) {
             return new LedgerPoint(
                     firstHeight,
@@ -96,12 +104,12 @@ final class SegmentFormat {
                     new BlockPlace(fileNumber, HEADER_LENGTH));
         }
 
-        /** Where the segment's first block is. */
+        /** Returns the frame index entry for the segment's first block. */
         FrameIndex.Start firstFrame() {
             return new FrameIndex.Start(firstHeight, firstSequence, HEADER_LENGTH);
         }
 
-        /** The seal of the segment if it ends at a point. */
+        /** Returns the seal that this segment must have if its blocks end at {@code end}. */
         Seal sealAt(LedgerPoint end) {
             return new Seal(
                     end.blocks() - firstHeight,
@@ -112,7 +120,10 @@ final class SegmentFormat {
         }
     }
 
-    /** The seal of a segment. */
+    /**
+     * The footer that ends a full segment, with the numbers of its blocks and entries, its range of heights, and its
+     * last block's hash.
+     */
     record Seal(long blocks, long entries, long firstHeight, long lastHeight, Hash lastHash) {}
 
     static String fileName(long fileNumber) {
@@ -120,7 +131,7 @@ final class SegmentFormat {
         return "0".repeat(Math.max(0, 10 - digits.length())) + digits + ".seg";
     }
 
-    /** The number in a segment's file name, or -1 if it is not the name of a segment. */
+    /** Returns the number in a segment's file name, or -1 if {@code name} is not a segment's. */
     static long fileNumber(String name) {
         if (!name.matches("[0-9]{10}\\.seg")) {
             return -1;
@@ -138,12 +149,13 @@ final class SegmentFormat {
     }
 
     /**
-     * Parses a header.
+     * Parses and validates a segment header.
      *
-     * @param file name of the file for messages
-     * @param available number of valid bytes in {@code bytes}
-     * @throws UnsupportedFormatException if the header is undamaged but has an unsupported version
-     * @throws CorruptionException if it is damaged, or not a segment header
+     * @param file the file's name, for messages
+     * @param available the number of valid bytes in {@code bytes}
+     * @param fileNumber the segment number that the header must contain
+     * @throws UnsupportedFormatException if the header is intact but has an unsupported version
+     * @throws CorruptionException if the header is corrupt, or not that of this segment
      */
     static Header parseHeader(String file, byte[] bytes, int available, long fileNumber)
             throws CorruptionException, UnsupportedFormatException {
@@ -212,7 +224,7 @@ final class SegmentFormat {
                 Hash.of(bytes, at + 56, Hash.LENGTH));
     }
 
-    /** Whether the 88 bytes at {@code at} are an undamaged seal with this nonce and offset. */
+    /** Returns whether the 88 bytes at {@code at} are a seal with a valid checksum and this nonce and offset. */
     static boolean isSeal(byte[] bytes, int at, long nonce, long offset) {
         return getInt(bytes, at) == SEAL_MAGIC
                 && getLong(bytes, at + 8) == nonce
@@ -245,7 +257,7 @@ final class SegmentFormat {
         return (long) LONG.get(bytes, at);
     }
 
-    /** The next multiple of 8. */
+    /** Rounds {@code length} up to a multiple of 8. */
     static int padded(int length) {
         return (length + 7) & ~7;
     }

@@ -17,10 +17,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments that are open for reading. Their number is limited, but exceeds the limit while more are in use. The
- * same limit holds for their frame indexes. The headers of all segments opened so far stay in memory.
+ * An LRU cache of the segments that are open for reading. Segments in use are never evicted, so the pool may
+ * temporarily exceed its limit. The same limit applies to the cached frame indexes. The headers of all segments opened
+ * so far stay in memory.
  *
- * <p>Threading: any thread; acquiring an open segment needs no lock.
+ * <p>Threading: thread-safe. Acquiring a segment that is already open takes no lock.
  */
 final class SegmentPool implements AutoCloseable {
     private final FileSystem fileSystem;
@@ -39,14 +40,14 @@ final class SegmentPool implements AutoCloseable {
     private volatile long last;
 
     /**
-     * Number of segments opened so far. It serves as the pool's logical time for choosing which segment to close.
-     * Written under the lock.
+     * The number of times that a segment has been opened, which serves as the logical clock for LRU eviction. Written
+     * under this pool's monitor.
      */
     private volatile long opened;
 
     private boolean closed;
 
-    /** The segment that {@link #keepUncached} has kept open, or null. */
+    /** The direct I/O handle of the last segment that {@link #keepUncached} has saved for reuse, or null. */
     @GuardedBy("this")
     private @Nullable Segment uncached;
 
@@ -60,12 +61,12 @@ final class SegmentPool implements AutoCloseable {
         this.frames = new FrameIndexes(fileSystem, directory, this, this.openMax);
     }
 
-    /** Names in a ledger's directory, sorted; empty if the directory does not exist. */
+    /** Returns the sorted file names in a ledger directory, or an empty list if the directory does not exist. */
     static List<String> names(FileSystem fileSystem, Path directory) throws IOException {
         return fileSystem.exists(directory) ? fileSystem.list(directory) : List.of();
     }
 
-    /** See {@link Ledger#idOf}. */
+    /** Returns the ledger id from the first valid segment header in a directory, or null if there is none. */
     static @Nullable LedgerId ledgerId(FileSystem fileSystem, Path directory) throws IOException {
         for (String name : names(fileSystem, directory)) {
             long number = SegmentFormat.fileNumber(name);
@@ -73,7 +74,7 @@ final class SegmentPool implements AutoCloseable {
                 try (SegmentPool pool = new SegmentPool(fileSystem, directory, 2, number)) {
                     return pool.header(number).ledgerId();
                 } catch (CorruptionException e) {
-                    // Try the next one. Opening the ledger will report this damage.
+                    // Try the next segment. Opening the ledger reports this corruption.
                 }
             }
         }
@@ -97,8 +98,8 @@ final class SegmentPool implements AutoCloseable {
     }
 
     /**
-     * Takes the last segment of another process. At each new one it closes all files, because a replaced one keeps its
-     * space till then.
+     * Updates the number of the last segment in a read-only ledger. When the number changes, closes all open segments,
+     * because a file that the writing process has replaced occupies disk space until it is closed.
      */
     void follow(long number) throws IOException {
         if (number != last) {
@@ -109,7 +110,7 @@ final class SegmentPool implements AutoCloseable {
         }
     }
 
-    /** Adds a new last segment. */
+    /** Registers a newly created segment as the last one. */
     void begun(SegmentFormat.Header header) {
         assert header.fileNumber() == last + 1 : "segment " + header.fileNumber() + " follows " + last;
         headers.put(header.fileNumber(), header);
@@ -117,7 +118,10 @@ final class SegmentPool implements AutoCloseable {
         last = header.fileNumber();
     }
 
-    /** Acquires a segment for reading. The caller must close it, which releases it. */
+    /**
+     * Returns a shared segment for reading, and opens it if necessary. The caller must release it with
+     * {@link Segment#close}.
+     */
     Segment acquire(long number) throws IOException {
         Segment segment = open.get(number);
         if (segment == null || !segment.acquire()) {
@@ -128,8 +132,8 @@ final class SegmentPool implements AutoCloseable {
     }
 
     /**
-     * Opens a segment for use by the caller only. Its reads go to the disk if the file system allows it. The caller
-     * must close it, or give it to {@link #keepUncached}.
+     * Opens a segment for the caller's exclusive use. Its reads bypass the page cache if the file system allows that.
+     * The caller must close it, or pass it to {@link #keepUncached}.
      */
     Segment openUncached(long number) throws IOException {
         synchronized (this) {
@@ -145,11 +149,12 @@ final class SegmentPool implements AutoCloseable {
     }
 
     /**
-     * Keeps the last segment open for the next {@link #openUncached}, which saves a read from the disk. Closes any
-     * other.
+     * Takes back a segment from {@link #openUncached}. The ledger's last segment stays open for the next call, which
+     * saves a disk read. Any other is closed.
      */
     void keepUncached(Segment segment) throws IOException {
-        // A sealed segment is closed without the lock, because install may hold it and wait for this file.
+        // Close a sealed segment without this pool's monitor, because install() may hold it while waiting for this file
+        // to be closed.
         if (segment.number() != last || !segment.isDirect()) {
             segment.close();
             return;
@@ -184,18 +189,18 @@ final class SegmentPool implements AutoCloseable {
             throw new CorruptionException(Segment.displayName(number), 0, 0, "there is no such segment");
         }
         while (open.size() >= openMax && evictIdle()) {
-            // Close idle segments until there is room.
+            // Evict idle segments until the pool is below its limit.
         }
-        Segment taken = Segment.open(fileSystem, directory, number, mapPolicy);
-        headers.putIfAbsent(number, taken.header());
-        open.put(number, taken);
+        Segment newlyOpened = Segment.open(fileSystem, directory, number, mapPolicy);
+        headers.putIfAbsent(number, newlyOpened.header());
+        open.put(number, newlyOpened);
         opened++;
-        return taken;
+        return newlyOpened;
     }
 
     /**
-     * Calls {@link SegmentReplacement#install}, and closes the old file: before that if an open file cannot be
-     * replaced.
+     * Replaces a segment's file with {@link SegmentReplacement#install}, and closes the old file. Where open files
+     * cannot be replaced (Windows), closes it first.
      */
     void install(long number, SegmentReplacement replacement, boolean erasable, Consumer<IOException> undecided)
             throws IOException {
@@ -205,7 +210,8 @@ final class SegmentPool implements AutoCloseable {
             retire(number);
             return;
         }
-        // The last running read closes the file, and the rename waits for that. New reads wait for this lock.
+        // The last running read closes the file, and the rename retries until then. The monitor keeps new reads from
+        // reopening the file.
         synchronized (this) {
             retire(number);
             replacement.install(erasable, undecided);
@@ -219,7 +225,7 @@ final class SegmentPool implements AutoCloseable {
         }
     }
 
-    /** Closes the least recently used segment that nobody is reading. Returns false if there is none. */
+    /** Closes the least recently used idle segment, other than the ledger's last. Returns false if there is none. */
     private boolean evictIdle() throws IOException {
         Segment oldest = null;
         for (Segment candidate : open.values()) {
@@ -236,7 +242,7 @@ final class SegmentPool implements AutoCloseable {
         return true;
     }
 
-    /** Header of a segment. */
+    /** Returns a segment's header, and opens the segment only if the header is not cached. */
     SegmentFormat.Header header(long number) throws IOException {
         SegmentFormat.Header known = headers.get(number);
         if (known != null) {
@@ -247,22 +253,28 @@ final class SegmentPool implements AutoCloseable {
         }
     }
 
-    /** Number of the segment that contains a height. */
+    /** Returns the number of the segment that contains the block at {@code height}. */
     long segmentOfHeight(long height) throws IOException {
         return lastSegment(last, number -> header(number).firstHeight() <= height);
     }
 
-    /** Number of the segment that contains a sequence number. */
+    /** Returns the number of the segment that contains the entry with this sequence number. */
     long segmentOfSequence(long sequence) throws IOException {
         return lastSegment(last, number -> header(number).firstSequence() <= sequence);
     }
 
-    /** A condition that is true for the segments up to some number, and false for all later ones. */
+    /**
+     * A predicate for a binary search over segment numbers. It must be true up to some number, and false for all later
+     * ones.
+     */
     interface Condition {
         boolean holds(long number) throws IOException;
     }
 
-    /** The last segment from 1 to {@code high} for which a condition is true, or 1 if there is none. */
+    /**
+     * Returns the highest segment number from 1 to {@code high} that satisfies {@code condition}, or 1 if none does.
+     * Uses binary search.
+     */
     static long lastSegment(long high, Condition condition) throws IOException {
         long low = 1;
         long top = high;
@@ -277,7 +289,10 @@ final class SegmentPool implements AutoCloseable {
         return low;
     }
 
-    /** Checks the header of a segment against the previous header and the point where the previous segment ends. */
+    /**
+     * Checks that a segment continues the chain at {@code end}, where the previous segment ends, and has the ledger id
+     * of that segment's header {@code before}.
+     */
     static void checkFollows(Segment segment, SegmentFormat.Header before, LedgerPoint end) throws CorruptionException {
         SegmentFormat.Header header = segment.header();
         if (!header.follows(end) || !header.ledgerId().equals(before.ledgerId())) {

@@ -9,23 +9,24 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a segment with positional reads, through a window of memory, so that sequential frames need few reads.
+ * Reads the frames and the seal of one segment through a buffer, the <i>window</i>, so that consecutive frames need few
+ * system calls.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class SegmentReader {
-    /** What the segment has at an offset. */
+    /** The kind of record that begins at an offset of a segment. */
     enum Kind {
         BLOCK,
         SEAL,
-        /** Nothing, or zeros, to the end of the file. */
+        /** The end of the segment's data: the end of the file, or only preallocated zeros up to it. */
         END
     }
 
-    /** For reading from front to back. */
+    /** The buffer size in bytes for sequential scans. */
     static final int WINDOW = 256 << 10;
 
-    /** For reading a single block. */
+    /** The buffer size in bytes for reading a single block. */
     static final int SMALL_WINDOW = 8 << 10;
 
     private final Segment segment;
@@ -33,7 +34,10 @@ final class SegmentReader {
     private long windowStart;
     private int windowLength;
 
-    /** Creates a reader with a window of this size, which must hold the longest short frame. */
+    /**
+     * Creates a reader with a buffer of {@code windowSize} bytes, which must be at least the length of the longest
+     * short frame.
+     */
     SegmentReader(Segment segment, int windowSize) {
         this.segment = segment;
         this.window = new byte[windowSize];
@@ -44,9 +48,9 @@ final class SegmentReader {
     }
 
     /**
-     * Returns what the segment has at an offset.
+     * Returns whether a block, the seal or the end of the data is at {@code offset}, judging by the first bytes there.
      *
-     * @throws CorruptionException if it is neither the start of a block or seal nor the end
+     * @throws CorruptionException if the bytes are none of these
      */
     Kind kindAt(long offset) throws IOException {
         int available = load(offset, SegmentFormat.SEAL_LENGTH);
@@ -73,7 +77,7 @@ final class SegmentReader {
         return Kind.END;
     }
 
-    /** Offset of the first byte from {@code offset} on that is not zero, or -1. */
+    /** Returns the offset of the first non-zero byte at or after {@code offset}, or -1 if there is none. */
     private long firstNonZero(long offset) throws IOException {
         long next = offset;
         for (; ; ) {
@@ -91,7 +95,7 @@ final class SegmentReader {
         }
     }
 
-    /** Checks that there are only zeros from {@code offset}, after a seal, to the end of the file. */
+    /** Checks that only zeros follow a seal, from {@code offset} to the end of the file. */
     void expectZeros(long offset) throws IOException {
         long stray = firstNonZero(offset);
         if (stray >= 0) {
@@ -103,7 +107,7 @@ final class SegmentReader {
         return load(offset, 1) > 0 && ShortFrameFormat.isMarker(window[indexOf(offset)]);
     }
 
-    /** Reads the head of the frame at an offset. */
+    /** Reads and validates the head of the full or short frame at {@code offset}. */
     FrameFormat.Head headAt(long offset) throws IOException {
         if (isShort(offset)) {
             need(offset, ShortFrameFormat.HEAD_LENGTH, "block head");
@@ -119,12 +123,12 @@ final class SegmentReader {
         }
     }
 
-    /** Reads the whole block at an offset. */
+    /** Reads and decodes the block at {@code offset}, including all its values. */
     LedgerBlock blockAt(long offset) throws IOException {
         return rawBlockAt(offset).decode();
     }
 
-    /** Reads the bytes of the block at an offset, and checks its head. */
+    /** Reads the frame at {@code offset} without decoding it. Only its head is checked. */
     RawBlock rawBlockAt(long offset) throws IOException {
         FrameFormat.Head head = headAt(offset);
         return raw(offset, head, new byte[head.frameLength()]);
@@ -140,18 +144,18 @@ final class SegmentReader {
     private RawBlock raw(long offset, FrameFormat.Head head, byte[] frame) throws IOException {
         int length = copy(offset, frame);
         if (length < frame.length) {
-            throw cutOff(offset, length, frame.length, "block");
+            throw truncated(offset, length, frame.length, "block");
         }
         return new RawBlock(segment.name(), segment.header(), head, frame);
     }
 
     /**
-     * Finds the frame of a height, or the one that contains a sequence number. Starts at the nearest frame in the index
-     * and follows the frame heads. On the way it does not verify the checksums of block headers and short frames, but
-     * checks that each continues the previous one.
+     * Finds the frame of the block at a height, or of the block that contains a sequence number. Starts at the nearest
+     * indexed frame, skips from head to head, and adds frames to the index on the way. The checksums of block headers
+     * and short frames are not verified, but each frame must continue the previous one's height and sequence.
      *
-     * @param height the height to look for, or {@link Long#MAX_VALUE}
-     * @param sequence the sequence to look for, or {@link Long#MAX_VALUE}
+     * @param height the height to find, or {@link Long#MAX_VALUE} to search by sequence
+     * @param sequence the sequence number to find, or {@link Long#MAX_VALUE} to search by height
      * @return the frame's offset
      */
     long find(FrameIndex index, long height, long sequence) throws IOException {
@@ -174,7 +178,7 @@ final class SegmentReader {
                 entryCount = BlockHeader.entryCount(window, at + FrameFormat.HEAD_LENGTH, nextHeight, nextSequence);
             }
             if (length < 0 || entryCount < 0) {
-                throw brokenOff(before, offset, nextHeight, nextSequence);
+                throw discontinuity(before, offset, nextHeight, nextSequence);
             }
             index.note(nextHeight, nextSequence, offset);
             nextHeight++;
@@ -187,12 +191,15 @@ final class SegmentReader {
         }
     }
 
-    /** The frame at which {@link #find} starts. */
+    /** Returns the indexed frame at which {@link #find} starts with the same arguments. */
     static FrameIndex.Start startOf(FrameIndex index, long height, long sequence) {
         return height == Long.MAX_VALUE ? index.atSequence(sequence) : index.atHeight(height);
     }
 
-    /** Whether the segment has an undamaged head at an offset, and its block has this height and first sequence. */
+    /**
+     * Returns whether a frame index entry is correct: its offset has an intact frame head, and that block has the
+     * entry's height and first sequence.
+     */
     boolean hasFrame(FrameIndex.Start frame) throws IOException {
         long offset = frame.offset();
         try {
@@ -209,20 +216,24 @@ final class SegmentReader {
     }
 
     /**
-     * As {@link #load}, for the head and the header of a block.
+     * Ensures that the buffer contains the frame head and block header at {@code offset}, using the memory map if
+     * possible. Returns the number of buffered bytes from that offset on.
      *
-     * @param alone whether the next head is probably too far away for the window
+     * @param headOnly true to read nothing further, because the next frame is probably beyond the buffer
      */
-    private int loadHead(long offset, boolean alone) throws IOException {
+    private int loadHead(long offset, boolean headOnly) throws IOException {
         int length = FrameFormat.HEAD_LENGTH + BlockHeader.LENGTH;
         if (offset < windowStart || offset + length > windowStart + windowLength) {
             windowStart = offset;
-            windowLength = segment.lookUp(offset, window, length, alone ? length : window.length);
+            windowLength = segment.lookUp(offset, window, length, headOnly ? length : window.length);
         }
         return windowLength - indexOf(offset);
     }
 
-    /** The block header of a frame whose head was already read. Does not verify the checksum of a full frame's body. */
+    /**
+     * Returns the encoded block header of a frame whose head is already parsed. For a full frame, the checksum that
+     * covers the header is not verified.
+     */
     byte[] headerBytes(FrameFormat.Head head) throws IOException {
         if (head.isShort()) {
             return raw(head.offset(), head, new byte[head.frameLength()])
@@ -234,7 +245,10 @@ final class SegmentReader {
         return Arrays.copyOfRange(window, at, at + BlockHeader.LENGTH);
     }
 
-    /** The previous hash in the short frame at an offset, or null if there is no such frame. Verifies no checksum. */
+    /**
+     * Returns the previous block's hash from the short frame at {@code offset}, or null if no short frame begins there.
+     * Verifies no checksum.
+     */
     @Nullable
     Hash previousHashIfShort(long offset) throws IOException {
         if (!isShort(offset)) {
@@ -244,8 +258,11 @@ final class SegmentReader {
         return ShortFrameFormat.previousHash(window, indexOf(offset));
     }
 
-    /** Reports two frames that do not fit together. Reading both completely shows which one is damaged. */
-    private CorruptionException brokenOff(long before, long offset, long height, long sequence) throws IOException {
+    /**
+     * Creates the exception for a frame at {@code offset} that does not continue the frame at {@code before} (-1 if
+     * there is none). First decodes both, which throws a more specific exception if one is corrupt.
+     */
+    private CorruptionException discontinuity(long before, long offset, long height, long sequence) throws IOException {
         if (before >= 0) {
             blockAt(before);
         }
@@ -259,8 +276,9 @@ final class SegmentReader {
     }
 
     /**
-     * Searches backwards for the block whose frame ends at an offset; null if there is none. The nonce identifies real
-     * frame heads, because clients do not know it.
+     * Returns the block whose frame ends at offset {@code end}, or null if there is none. Searches backwards for a
+     * frame head with the segment's nonce, which clients cannot forge. In a compressed segment, searches forwards from
+     * the chunk's start instead.
      */
     @Nullable
     LedgerBlock blockEndingAt(long end) throws IOException {
@@ -275,7 +293,7 @@ final class SegmentReader {
         long nonce = segment.header().nonce();
         byte[] bytes = new byte[SMALL_WINDOW + FrameHeadSearch.PROBE_LENGTH];
         for (long high = end - 8; high >= floor; ) {
-            // All offsets here are multiples of 8, so no possible head is skipped.
+            // All offsets here are multiples of 8, so consecutive buffers skip no possible frame head.
             long low = Math.max(floor, high - SMALL_WINDOW + 8);
             int length = segment.read(low, bytes, 0, (int) (high - low) + FrameHeadSearch.PROBE_LENGTH);
             for (int at = (int) (high - low); at >= 0; at -= 8) {
@@ -289,7 +307,10 @@ final class SegmentReader {
         return null;
     }
 
-    /** Searches forwards from a frame. */
+    /**
+     * Follows the frames from offset {@code from} on, and returns the block whose frame ends at {@code end}, or null if
+     * there is none.
+     */
     private @Nullable LedgerBlock blockEndingAt(long end, long from) throws IOException {
         for (long offset = from; offset < end && kindAt(offset) == Kind.BLOCK; ) {
             long next = offset + headAt(offset).frameLength();
@@ -301,7 +322,7 @@ final class SegmentReader {
         return null;
     }
 
-    /** Reads the seal at an offset. */
+    /** Reads the seal at {@code offset}, and verifies its checksum, nonce and offset. */
     SegmentFormat.Seal sealAt(long offset) throws IOException {
         need(offset, SegmentFormat.SEAL_LENGTH, "seal");
         return SegmentFormat.parseSeal(
@@ -311,11 +332,11 @@ final class SegmentReader {
     private void need(long offset, int length, String what) throws IOException {
         int available = load(offset, length);
         if (available < length) {
-            throw cutOff(offset, available, length, what);
+            throw truncated(offset, available, length, what);
         }
     }
 
-    private CorruptionException cutOff(long offset, int available, int length, String what) {
+    private CorruptionException truncated(long offset, int available, int length, String what) {
         return new CorruptionException(
                 segment.name(),
                 offset,
@@ -328,21 +349,22 @@ final class SegmentReader {
     }
 
     /**
-     * Fills {@code target} with the bytes from {@code offset} on, using the window if possible. Returns the number of
-     * bytes available.
+     * Fills {@code target} with the segment's bytes from {@code offset} on, from the buffer where possible. Returns the
+     * number of bytes copied, which is smaller only at the end of the file.
      */
     private int copy(long offset, byte[] target) throws IOException {
-        int there = Math.min(target.length, load(offset, 1));
-        System.arraycopy(window, indexOf(offset), target, 0, there);
-        if (there == target.length) {
-            return there;
+        int buffered = Math.min(target.length, load(offset, 1));
+        System.arraycopy(window, indexOf(offset), target, 0, buffered);
+        if (buffered == target.length) {
+            return buffered;
         }
-        return there + segment.read(offset + there, target, there, target.length - there);
+        return buffered + segment.read(offset + buffered, target, buffered, target.length - buffered);
     }
 
     /**
-     * Makes the window contain {@code length} bytes from {@code offset} on. The window is at least that large. Returns
-     * how many bytes it has from there on, which are fewer than {@code length} only at the end of the file.
+     * Ensures that the buffer contains {@code length} bytes from {@code offset} on. The buffer must be at least that
+     * large. Returns the number of buffered bytes from that offset on, which is below {@code length} only at the end of
+     * the file.
      */
     private int load(long offset, int length) throws IOException {
         long end = windowStart + windowLength;

@@ -18,13 +18,15 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The repair of a damaged segment: its own bytes, with a new header or seal if necessary, and with blocks from a copy,
- * except for erased values. {@link #write} creates the repaired segment in a temporary file, and {@link #install}
- * atomically replaces the damaged one. The caller must save the damaged segment first.
+ * The planned repair of one corrupt segment. The result keeps the segment's own bytes, with a new header or seal where
+ * necessary, and with blocks from a backup copy, whose erased values are blanked. {@link #write} creates the repaired
+ * segment in a temporary file, and {@link #install} atomically replaces the corrupt one. The caller must save the
+ * corrupt segment first.
  *
- * <p>Either file may be packed, because it reads as the bytes from which it was made. The repaired file is not packed.
+ * <p>The segment and its copy may each be compressed, because a compressed file reads as its original bytes. The
+ * repaired file is not compressed.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 public final class SegmentRepairPlan {
     private static final String TEMPORARY = ".repair";
@@ -32,30 +34,32 @@ public final class SegmentRepairPlan {
     private final Path file;
     private final @Nullable Path copy;
     private final long number;
-    private final boolean there;
+    private final boolean exists;
     private final List<Patch> patches = new ArrayList<>();
-    /** Whether the existing file is another segment, so that none of its data is used. */
+    /** Whether the existing file has the valid header of a different segment, so that none of its data is used. */
     private boolean foreign;
     /**
-     * Whether the file is thin or packed, and its layout is damaged. Erasures may then find no place until it is
-     * written whole.
+     * Whether the file is thin or compressed, and the metadata that maps segment offsets to file positions is corrupt.
+     * Erasures may then be unable to locate values until the file is rewritten as a plain segment.
      */
-    private boolean damagedLayout;
+    private boolean corruptLayout;
 
     private SegmentFormat.@Nullable Header header;
     private byte @Nullable [] seal;
     private long sealOffset;
-    /** Erased values in blocks of the copy. */
+    /**
+     * The values in the copy's blocks that have since been erased. {@link #write} overwrites them in the repaired file.
+     */
     private final List<SaltedValue> blanked = new ArrayList<>();
 
     /**
-     * A block taken from the copy.
+     * A block that the repair takes from the backup copy.
      *
-     * @param plan the plan to which it belongs
+     * @param plan the plan to which the patch belongs
      * @param before the point before the block
-     * @param length length of its frame in bytes
-     * @param entries number of its entries
-     * @param salted its values that can have been erased since the copy was made
+     * @param length the length of the block's frame in bytes
+     * @param entries the number of the block's entries
+     * @param salted the block's salted values, which may have been erased since the copy was made
      */
     record Patch(SegmentRepairPlan plan, LedgerPoint before, long length, long entries, List<SaltedValue> salted) {
         void drop() {
@@ -64,37 +68,40 @@ public final class SegmentRepairPlan {
     }
 
     /**
-     * A value with a salt.
+     * A salted, and therefore erasable, value in a block from the backup copy.
      *
-     * @param sequence sequence number of its entry
-     * @param frameLength length of its frame in bytes
+     * @param sequence the sequence number of the value's entry
+     * @param frameLength the length of the value's frame in bytes
      */
     record SaltedValue(long sequence, ValueLocation place, int frameLength) {}
 
-    private SegmentRepairPlan(Path file, @Nullable Path copy, long number, boolean there) {
+    private SegmentRepairPlan(Path file, @Nullable Path copy, long number, boolean exists) {
         this.file = file;
         this.copy = copy;
         this.number = number;
-        this.there = there;
+        this.exists = exists;
     }
 
-    /** Creates a plan without changes. */
+    /**
+     * Creates a plan for segment {@code number} that has no patches yet, and checks whether the existing file's layout
+     * metadata is corrupt.
+     */
     static SegmentRepairPlan of(FileSystem fileSystem, Path directory, @Nullable Path copyDirectory, long number)
             throws IOException {
         String name = SegmentFormat.fileName(number);
         Path file = directory.resolve(name);
         SegmentRepairPlan plan = new SegmentRepairPlan(
                 file, copyDirectory == null ? null : copyDirectory.resolve(name), number, fileSystem.exists(file));
-        plan.damagedLayout = plan.there && SegmentFile.hasDamagedLayout(fileSystem, file);
+        plan.corruptLayout = plan.exists && SegmentFile.hasDamagedLayout(fileSystem, file);
         return plan;
     }
 
-    /** The segment's path relative to the data directory. */
+    /** Returns the segment's path relative to the data directory. */
     public String name() {
         return Segment.displayName(number);
     }
 
-    /** The path of the segment, which may not exist. */
+    /** Returns the path of the segment to be repaired. The file may be missing. */
     public Path file() {
         return file;
     }
@@ -108,15 +115,15 @@ public final class SegmentRepairPlan {
         return number;
     }
 
-    /** Whether there is anything to do. */
+    /** Returns whether the plan changes the segment, so that it must be written and installed. */
     boolean changes() {
-        return !patches.isEmpty() || (there && !foreign && (header != null || seal != null || damagedLayout));
+        return !patches.isEmpty() || (exists && !foreign && (header != null || seal != null || corruptLayout));
     }
 
-    /** Descriptions of the changes to the segment, one clause each. */
+    /** Describes the planned changes for the operator, in one clause each, such as "its header rewritten". */
     public List<String> changeTexts() {
         List<String> texts = new ArrayList<>();
-        if (damagedLayout) {
+        if (corruptLayout) {
             texts.add("its thin or packed file written whole");
         }
         if (header != null) {
@@ -139,16 +146,16 @@ public final class SegmentRepairPlan {
         return texts;
     }
 
-    /** Whether the repair replaces an existing segment. */
+    /** Returns true if the repair replaces an existing file, and false if it recreates a missing segment. */
     public boolean replaces() {
-        return there;
+        return exists;
     }
 
-    void header(SegmentFormat.Header made) {
-        header = made;
+    void header(SegmentFormat.Header newHeader) {
+        header = newHeader;
     }
 
-    /** Drops the new header, because no valid block was found for it. */
+    /** Cancels the planned header rewrite, because no valid block was found with that header. */
     void dropHeader() {
         header = null;
     }
@@ -164,9 +171,9 @@ public final class SegmentRepairPlan {
     Patch patch(LedgerBlock block, LedgerPoint before) {
         List<SaltedValue> salted = new ArrayList<>(0);
         for (int i = 0; i < block.entryCount(); i++) {
-            ValueLocation place = block.saltLength(i) > 0 ? block.valuePlace(i) : null;
-            if (place != null) {
-                salted.add(new SaltedValue(block.header().firstSequence() + i, place, block.valueFrameLength(i)));
+            ValueLocation location = block.saltLength(i) > 0 ? block.valuePlace(i) : null;
+            if (location != null) {
+                salted.add(new SaltedValue(block.header().firstSequence() + i, location, block.valueFrameLength(i)));
             }
         }
         Patch patch = new Patch(this, before, block.frameLength(), block.entryCount(), salted);
@@ -174,7 +181,11 @@ public final class SegmentRepairPlan {
         return patch;
     }
 
-    /** Sets which values of the copy were erased. They are not copied. */
+    /**
+     * Selects the values in the copy's blocks that must be blanked in the repaired segment.
+     *
+     * @param erased tests whether the value with a sequence number has been erased
+     */
     void blank(LongPredicate erased) {
         for (Patch patch : patches) {
             patch.salted().removeIf(value -> !erased.test(value.sequence()));
@@ -187,14 +198,14 @@ public final class SegmentRepairPlan {
         seal = SegmentFormat.encode(of.sealAt(end), of.nonce(), sealOffset);
     }
 
-    /** Writes and syncs the repaired segment next to the damaged one. */
+    /** Writes the repaired segment to a temporary file next to the corrupt one, and syncs it. */
     public void write(FileSystem fileSystem) throws IOException {
         Path temporary = temporary();
         if (fileSystem.exists(temporary)) {
             fileSystem.delete(temporary);
         }
         try (WritableFile out = fileSystem.create(temporary)) {
-            if (there && !foreign) {
+            if (exists && !foreign) {
                 SegmentReplacement.keepAccess(fileSystem, file, temporary);
                 copyRange(
                         fileSystem,
@@ -215,9 +226,9 @@ public final class SegmentRepairPlan {
             }
             for (SaltedValue value : blanked) {
                 byte[] erased = new byte[value.frameLength()];
-                ValueLocation place = value.place();
-                ValueFrameFormat.encodeErased(place.valueLength(), place.saltLength(), erased, 0, erased.length);
-                out.write(place.offset(), erased, 0, erased.length);
+                ValueLocation location = value.place();
+                ValueFrameFormat.encodeErased(location.valueLength(), location.saltLength(), erased, 0, erased.length);
+                out.write(location.offset(), erased, 0, erased.length);
             }
             byte[] end = seal;
             if (end != null) {
@@ -227,10 +238,12 @@ public final class SegmentRepairPlan {
         }
     }
 
-    /** Replaces the damaged segment with the repaired one. */
+    /**
+     * Atomically replaces the corrupt segment with the file that {@link #write} has created, and syncs the directory.
+     */
     public void install(FileSystem fileSystem) throws IOException {
         Path directory = Objects.requireNonNull(file.getParent());
-        // They were made from the file that is replaced.
+        // These frame indexes were built from the corrupt file, so they may be wrong.
         new FrameIndexFile(fileSystem, directory, number).delete();
         new FrameIndexFile(fileSystem, directory, FrameIndexFile.LAST).delete();
         fileSystem.rename(temporary(), file);

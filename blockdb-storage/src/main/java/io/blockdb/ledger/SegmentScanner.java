@@ -7,10 +7,10 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and verifies the blocks of one segment in order, from a file with any name. Each block must follow the previous
- * one and match its own hashes: the entries root and the digests of values.
+ * Reads and fully verifies the blocks of one segment in order. The file may have any name, such as a temporary one.
+ * Each block must continue the chain, and match its Merkle root and its value digests.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 final class SegmentScanner {
     private final SegmentReader reader;
@@ -20,10 +20,14 @@ final class SegmentScanner {
     private boolean sealed;
 
     /**
-     * @param start where to start; at the start of the segment, its header is checked as well
-     * @param endOffset where to stop; {@link Long#MAX_VALUE} for the seal or the end of the data
-     * @param values checks the values
-     * @throws CorruptionException if the segment does not belong to this start
+     * Creates a scanner, and checks that the segment belongs to the expected ledger.
+     *
+     * @param start the point at which to start. If that is the segment's start, the header must continue the chain
+     *     there
+     * @param endOffset the offset at which to stop, or {@link Long#MAX_VALUE} to read to the seal or the end of the
+     *     data
+     * @param values verifies the values, and collects the missing ones
+     * @throws CorruptionException if the segment's header does not match {@code ledgerId} or {@code start}
      */
     SegmentScanner(Segment segment, LedgerId ledgerId, LedgerPoint start, long endOffset, MissingValueCheck values)
             throws CorruptionException {
@@ -43,20 +47,20 @@ final class SegmentScanner {
         }
     }
 
-    /** The point after the last block read. */
+    /** Returns the point after the last block that was read. */
     LedgerPoint point() {
         return point;
     }
 
-    /** Whether the seal was reached. */
+    /** Returns whether the scan has reached the segment's seal and verified it. */
     boolean sealed() {
         return sealed;
     }
 
     /**
-     * Reads and checks the next block; null at the end.
+     * Reads and verifies the next block, or returns null at the end of the scan.
      *
-     * @throws CorruptionException if the block is damaged, does not match its hashes, or does not follow the previous
+     * @throws CorruptionException if the block is corrupt, does not match its hashes, or does not follow the previous
      *     one
      */
     @Nullable
@@ -88,7 +92,7 @@ final class SegmentScanner {
         }
     }
 
-    /** Reads to the end. */
+    /** Verifies all remaining blocks, and returns this scanner. */
     SegmentScanner toEnd() throws IOException {
         while (next() != null) {
             // next() checks each block.

@@ -18,30 +18,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the last segment: its frames and its seal.
+ * Appends frames to the ledger's last segment, and seals it when it is full.
  *
- * <p>While syncs are frequent and small, zeros are written ahead of the frames. If the file is already long enough, a
- * sync writes only the frame; if the file has grown, it must also commit the file system's journal. Zeros are added
- * when a frame does not fit into the existing ones, so only one of many syncs has to write them. Their number is at
- * most the number of bytes in the last small syncs, and no zeros are written while syncs are large. Readers treat zeros
- * up to the end of the file as its end, so nothing depends on them.
+ * <p>While fsyncs are frequent and small, the file is preallocated with zeros. An fsync within the existing length
+ * writes only the frame, whereas one after the file has grown must also commit the file system's journal. Zeros are
+ * added when a frame extends beyond the existing ones, so only one of many fsyncs has to write them. Their number is at
+ * most the number of bytes in the recent small fsyncs, and none are written while fsyncs are large. Readers treat
+ * trailing zeros as the end of the data, so correctness does not depend on preallocation.
  *
- * <p>Measured on ext4, write and sync together: a frame of 352 bytes takes 42 µs in a file that grows and 28 µs on
- * zeros, one of 12 KiB 50 and 33 µs. With 1 MiB of zeros instead of 256 KiB it is no faster. A thread that writes the
- * zeros is slower, since a sync waits for all dirty pages of the file.
+ * <p>Measured on ext4, for write and fsync together: a frame of 352 bytes takes 42 µs in a growing file and 28 µs in a
+ * preallocated one, and a frame of 12 KiB takes 50 and 33 µs. Preallocating 1 MiB instead of 256 KiB is no faster.
+ * Preallocating on another thread is slower, since an fsync waits for all dirty pages of the file.
  *
- * <p>Threading: the committer only, except that {@link #sync} may run at the same time as {@link #append}.
+ * <p>Threading: confined to the committer (the holder of the commit lock), except that another thread may run
+ * {@link #sync} concurrently with {@link #append}.
  */
 final class SegmentWriter implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentWriter.class);
 
-    /** Maximum number of zeros that are written ahead. */
+    /** The maximum number of zero bytes that are preallocated at once. */
     private static final int FILL_MAX = 256 << 10;
 
-    /** Minimum number of zeros worth a write: one page. */
+    /** The minimum number of zero bytes that is worth preallocating: one page. */
     private static final int FILL_MIN = 4 << 10;
 
-    /** For larger syncs, writing zeros ahead costs more than it saves. */
+    /**
+     * An fsync that covers at most this many bytes counts as small. For larger ones, preallocation costs more than it
+     * saves.
+     */
     private static final int SMALL_SYNC_MAX = 32 << 10;
 
     private static final byte[] ZEROS = new byte[FILL_MAX];
@@ -52,19 +56,21 @@ final class SegmentWriter implements Closeable {
     private final WritableFile file;
     private long end;
 
-    /** Length of the file. The bytes from {@link #end} to here are zeros. */
-    private long filled;
+    /** The length of the file in bytes. The range from {@link #end} to this length is preallocated zeros. */
+    private long fileLength;
 
-    /** The file is synced up to here. Used only by the syncing thread, of which there is one at a time. */
+    /**
+     * The offset up to which the file is synced. Only one thread syncs at a time, and only that thread uses this field.
+     */
     private long synced;
 
     /**
-     * Number of bytes in the last small syncs, at most {@link #FILL_MAX}; 0 after a large sync. Written by the syncing
-     * thread.
+     * The total bytes covered by the small fsyncs since the last large one, capped at {@link #FILL_MAX}. It is the size
+     * of the next preallocation. Written by the syncing thread.
      */
-    private volatile int smallSynced;
+    private volatile int smallSyncBytes;
 
-    private boolean fillFailed;
+    private boolean preallocationFailed;
 
     private SegmentWriter(
             FileSystem fileSystem,
@@ -72,23 +78,24 @@ final class SegmentWriter implements Closeable {
             SegmentFormat.Header header,
             WritableFile file,
             long end,
-            long filled) {
+            long fileLength) {
         this.fileSystem = fileSystem;
         this.directory = directory;
         this.header = header;
         this.file = file;
         this.end = end;
-        this.filled = filled;
+        this.fileLength = fileLength;
         this.synced = end;
     }
 
     /**
-     * Creates a segment that follows {@code point}; syncs its header and its name before it returns.
+     * Creates a segment that continues the chain at {@code point}. Its header and directory entry are durable on
+     * return.
      *
      * @throws DiskFullException if the disk is full; no file is left, and the call can be repeated
-     * @throws SegmentCreationException if it cannot be created for another reason; no file is left, and the call can be
+     * @throws SegmentCreationException if creation fails for another reason; no file is left, and the call can be
      *     repeated
-     * @throws IOException if it cannot be created and a partial file cannot be deleted, or another file has this name
+     * @throws IOException if creation fails and the partial file cannot be deleted, or if the file already exists
      */
     static SegmentWriter create(Environment environment, Path directory, long number, LedgerPoint point, LedgerId id)
             throws IOException {
@@ -142,7 +149,10 @@ final class SegmentWriter implements Closeable {
                 : new SegmentCreationException(cause);
     }
 
-    /** Continues a segment after its last frame. The rest of the file is zeros, or data that must be removed. */
+    /**
+     * Opens an existing segment for appending at offset {@code end}. The rest of the file must be zeros, or be
+     * truncated by the caller.
+     */
     static SegmentWriter open(FileSystem fileSystem, Path path, SegmentFormat.Header header, long end)
             throws IOException {
         WritableFile file = fileSystem.openForWriting(path);
@@ -155,7 +165,7 @@ final class SegmentWriter implements Closeable {
         }
     }
 
-    /** Writes the header and syncs it with the file's name. */
+    /** Writes the segment header, and syncs the file and its directory. */
     void writeHeader(Path directory) throws IOException {
         byte[] bytes = SegmentFormat.encode(header);
         file.write(0, bytes, 0, bytes.length);
@@ -167,46 +177,49 @@ final class SegmentWriter implements Closeable {
         return header;
     }
 
-    /** The location of the next frame. */
+    /** Returns the location at which the next frame will be written. */
     BlockPlace next() {
         return new BlockPlace(header.fileNumber(), end);
     }
 
-    /** Offset of the next frame in the file. */
+    /** Returns the offset after the last frame, where the next one will be written. */
     long end() {
         return end;
     }
 
-    /** Whether a frame was written to the segment. */
+    /** Returns whether the segment contains at least one frame. */
     boolean hasFrames() {
         return end > SegmentFormat.HEADER_LENGTH;
     }
 
-    /** Number of zeros after the last frame. */
+    /** Returns the number of preallocated zero bytes after the last frame. */
     long ahead() {
-        return filled - end;
+        return fileLength - end;
     }
 
     /**
-     * Writes a frame at {@link #next} with one positional write, and zeros after it if that saves time. A failure to
-     * write the zeros is ignored.
+     * Appends a frame with one positional write, and preallocates zeros after it if that will speed up later fsyncs. A
+     * failed preallocation is only logged.
      *
-     * @param lengthMax maximum length of the file including zeros
-     * @return by how many bytes the file grew
-     * @throws DiskFullException if the disk is full; the segment is unchanged
+     * @param lengthMax the file length that preallocation must not exceed
+     * @return the number of bytes by which the file grew
+     * @throws DiskFullException if the disk is full; the segment's content is unchanged
      */
     long append(ByteWriter frame, long lengthMax) throws IOException {
-        long before = filled;
+        long before = fileLength;
         writeAtEnd(frame.array(), frame.size());
         end += frame.size();
-        if (end > filled) {
-            filled = end;
-            fillAhead(Math.min(smallSynced, lengthMax - end));
+        if (end > fileLength) {
+            fileLength = end;
+            preallocate(Math.min(smallSyncBytes, lengthMax - end));
         }
-        return filled - before;
+        return fileLength - before;
     }
 
-    /** Writes bytes at the end. If the disk is full, removes the part that was written, which nobody has read yet. */
+    /**
+     * Writes bytes after the last frame. If the disk is full, truncates the partial write, which nobody has read yet,
+     * and throws {@link DiskFullException}.
+     */
     private void writeAtEnd(byte[] bytes, int length) throws IOException {
         try {
             file.write(end, bytes, 0, length);
@@ -215,20 +228,20 @@ final class SegmentWriter implements Closeable {
                 throw e;
             }
             file.truncate(end);
-            filled = end;
+            fileLength = end;
             throw new DiskFullException(Segment.displayName(header.fileNumber()), length, e);
         }
     }
 
-    private void fillAhead(long length) {
-        if (length < FILL_MIN || fillFailed) {
+    private void preallocate(long length) {
+        if (length < FILL_MIN || preallocationFailed) {
             return;
         }
         try {
             file.write(end, ZEROS, 0, (int) length);
-            filled = end + length;
+            fileLength = end + length;
         } catch (IOException e) {
-            fillFailed = true;
+            preallocationFailed = true;
             LOG.warn(
                     "zeros could not be written ahead to {}, so it grows with each write from now on: {}",
                     Segment.displayName(header.fileNumber()),
@@ -236,42 +249,43 @@ final class SegmentWriter implements Closeable {
         }
     }
 
-    /** Writes existing bytes again, so that the next sync includes them. */
+    /** Rewrites existing bytes unchanged, which marks their pages as dirty so that the next fsync writes them. */
     void rewrite(long offset, byte[] bytes, int length) throws IOException {
         file.write(offset, bytes, 0, length);
     }
 
-    /** Truncates the file. */
+    /** Truncates the segment file to {@code size} bytes. */
     void cut(long size) throws IOException {
         file.truncate(size);
     }
 
     /**
-     * Makes the frames before an offset durable.
+     * Makes the appended frames durable with an fsync.
      *
      * <p>Threading: one thread at a time.
      *
-     * @param through the end of the last of these frames
+     * @param through the offset after the last frame that this fsync must cover
      */
     void sync(long through) throws IOException {
         file.sync();
-        long carried = through - synced;
-        smallSynced = carried > SMALL_SYNC_MAX ? 0 : (int) Math.min(FILL_MAX, smallSynced + carried);
+        long syncedBytes = through - synced;
+        smallSyncBytes = syncedBytes > SMALL_SYNC_MAX ? 0 : (int) Math.min(FILL_MAX, smallSyncBytes + syncedBytes);
         synced = through;
     }
 
-    /** Removes the unused zeros at the end. */
+    /** Truncates the unused preallocated zeros at the end of the file. */
     void cutAhead() throws IOException {
-        if (filled > end) {
+        if (fileLength > end) {
             file.truncate(end);
-            filled = end;
+            fileLength = end;
         }
     }
 
     /**
-     * Ends the segment with its seal, removes the zeros after it, and syncs the file.
+     * Appends the seal for a segment whose blocks end at {@code point}, truncates the preallocated zeros, and syncs the
+     * file.
      *
-     * @throws DiskFullException if the disk is full; the segment is unchanged
+     * @throws DiskFullException if the disk is full; the segment's content is unchanged
      */
     void seal(LedgerPoint point) throws IOException {
         byte[] bytes = SegmentFormat.encode(header.sealAt(point), header.nonce(), end);

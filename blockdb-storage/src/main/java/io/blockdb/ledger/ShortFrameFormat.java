@@ -14,9 +14,9 @@ import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
 /**
- * The short form of a frame, for a block with one small entry. It omits what the header of its segment says, and the
- * two hashes that follow from the entry. Readers expand it to a full frame ({@link FrameFormat}), so nothing outside
- * this package sees the difference.
+ * The <i>short frame</i>, a compact encoding of a block with one small entry. It omits the fields that the segment
+ * header already has, and the two hashes that can be computed from the entry: the value's digest and the Merkle root.
+ * Readers expand it to a full frame ({@link FrameFormat}), so code outside this package sees no difference.
  *
  * <pre>
  *    0  1  0xb0 plus the kind of the entry
@@ -32,12 +32,13 @@ import java.util.zip.CRC32C;
  *   63  .  author, table, key, value; zeros to a multiple of 8
  * </pre>
  *
- * <p>A block gets a full frame if a number does not fit, if it has a consensus position, or if its entry has a salt, an
- * expiry or a value frame. So does the first block of a segment, from which a repair learns the whole nonce.
+ * <p>A block needs a full frame if one of its numbers exceeds these fields, if it has a consensus position, or if its
+ * entry has a salt, an expiry or a value frame. The first block of a segment always gets a full frame, so that a repair
+ * can recover the whole nonce from it.
  *
- * <p>A short frame needs no other frame to be read, so damage loses only the blocks that it hits.
+ * <p>A short frame can be decoded without any other frame, so corruption loses only the blocks that it touches.
  *
- * <p>History: only in segments of version 2.
+ * <p>Versions: only segments of version 2 contain short frames.
  */
 final class ShortFrameFormat {
 
@@ -48,7 +49,10 @@ final class ShortFrameFormat {
 
     static final int LENGTH_MAX = SegmentFormat.padded(HEAD_LENGTH + 4 * ONE_BYTE_MAX);
 
-    /** Stored on disk, never change. */
+    /**
+     * The first byte of a short frame is this marker plus the entry's kind. Part of the file format, so it must never
+     * change.
+     */
     private static final int MARKER = 0xb0;
 
     private static final int AUTHOR_LENGTH = 1;
@@ -70,7 +74,10 @@ final class ShortFrameFormat {
 
     // ---- Writing
 
-    /** Whether a short frame in a segment can hold a block of this one entry, whose value has no frame of its own. */
+    /**
+     * Returns whether a block with this single entry can be stored as a short frame in {@code segment}. The caller has
+     * checked that the value is stored inline.
+     */
     static boolean holds(SegmentFormat.Header segment, BlockHeader block, BlockEntry entry, long durableBlocks) {
         return segment.version() >= SegmentFormat.VERSION_WITH_SHORT_FRAMES
                 && block.height() > segment.firstHeight()
@@ -81,7 +88,7 @@ final class ShortFrameFormat {
                 && block.ledgerId().equals(segment.ledgerId());
     }
 
-    /** Writes the frame of a block that it {@link #holds} to an empty writer. */
+    /** Writes a block's short frame to {@code out}, which must be empty. {@link #holds} must be true for the block. */
     static void encode(
             SegmentFormat.Header segment,
             long offset,
@@ -108,7 +115,10 @@ final class ShortFrameFormat {
         out.setI32(CHECKSUM, checksum(frame, 0, offset));
     }
 
-    /** Writes the low bytes of a number. Overwrites what follows them, so fields must be written in their order. */
+    /**
+     * Writes the low {@code bytes} bytes of {@code number}, big-endian. The store always covers 8 bytes and clobbers
+     * what follows, so fields must be written in ascending order.
+     */
     private static void put(byte[] frame, int at, int bytes, long number) {
         LONG.set(frame, at, number << (Long.SIZE - Byte.SIZE * bytes));
     }
@@ -126,13 +136,13 @@ final class ShortFrameFormat {
 
     // ---- Reading
 
-    /** Whether a frame that begins with this byte is short. */
+    /** Returns whether a frame that begins with this byte is a short frame. */
     static boolean isMarker(byte first) {
         int kind = (first & 0xff) - MARKER;
         return kind == EntryLeaf.KIND_PUT || kind == EntryLeaf.KIND_DELETE;
     }
 
-    /** Length of the frame whose head is at {@code at}. Checks nothing. */
+    /** Returns the padded length of the short frame at {@code at}, from its length fields. Validates nothing. */
     static int length(byte[] bytes, int at) {
         return SegmentFormat.padded(HEAD_LENGTH + namesLength(bytes, at) + (bytes[at + VALUE_LENGTH] & 0xff));
     }
@@ -141,14 +151,20 @@ final class ShortFrameFormat {
         return (bytes[at + AUTHOR_LENGTH] & 0xff) + (bytes[at + TABLE_LENGTH] & 0xff) + (bytes[at + KEY_LENGTH] & 0xff);
     }
 
-    /** Whether the {@code available} bytes at {@code at} begin with an undamaged frame with this nonce and offset. */
+    /**
+     * Returns whether the {@code available} bytes at {@code at} begin with an intact short frame that has this nonce
+     * and belongs at this segment offset.
+     */
     static boolean isFrame(byte[] bytes, int at, int available, long nonce, long offset) {
         return available >= HEAD_LENGTH
                 && hasNonce(bytes, at, nonce)
                 && isFrameOfAnySegment(bytes, at, available, offset);
     }
 
-    /** Like {@link #isFrame}, but with any nonce. */
+    /**
+     * Returns whether the {@code available} bytes at {@code at} begin with an intact short frame that belongs at this
+     * segment offset, regardless of its nonce.
+     */
     static boolean isFrameOfAnySegment(byte[] bytes, int at, int available, long offset) {
         return available >= HEAD_LENGTH
                 && isMarker(bytes[at])
@@ -165,7 +181,8 @@ final class ShortFrameFormat {
     }
 
     /**
-     * Whether the head at {@code at} has the nonce of a segment, and this height and sequence. Verifies no checksum.
+     * Returns whether the short frame at {@code at} has the nonce of {@code segment}, and this height and sequence.
+     * Verifies no checksum.
      */
     static boolean continues(byte[] bytes, int at, SegmentFormat.Header segment, long height, long sequence) {
         return hasNonce(bytes, at, segment.nonce())
@@ -174,9 +191,10 @@ final class ShortFrameFormat {
     }
 
     /**
-     * Checks the whole frame at {@code at}, which was read from {@code offset} of the segment.
+     * Verifies the checksum and nonce of the short frame at {@code at}, which was read from {@code offset} of the
+     * segment.
      *
-     * @return the head of its full frame, still without the checksum of the body
+     * @return the head of the equivalent full frame, except that its body checksum is 0
      */
     static FrameFormat.Head parseHead(String file, byte[] bytes, int at, SegmentFormat.Header segment, long offset)
             throws CorruptionException {
@@ -206,7 +224,10 @@ final class ShortFrameFormat {
         return head;
     }
 
-    /** Reads the block of a frame that {@link #parseHead} has accepted. */
+    /**
+     * Expands a short frame that {@link #parseHead} has accepted to a full frame, recomputing the omitted hashes, and
+     * decodes the block.
+     */
     static LedgerBlock expand(String file, SegmentFormat.Header segment, FrameFormat.Head head, byte[] stored)
             throws IOException {
         byte[] full = new byte[head.valueAreaStart()];
@@ -236,18 +257,22 @@ final class ShortFrameFormat {
     }
 
     /**
-     * Converts between the leaf data of an entry (LEDGER.md, section Entry) and what a short frame keeps of it. The
-     * <i>names</i> are author, table and key. The <i>shape</i> is the kind and the lengths of the names, one byte each.
+     * Converts between an entry's leaf data (LEDGER.md, section Entry) and the parts of it that a short frame stores.
+     * The <i>names</i> are the author, table and key. The <i>shape</i> is four bytes: the entry's kind and the lengths
+     * of the three names.
      */
     private static final class ShortLeaf {
 
-        /** Offset of the names in leaf data. */
+        /** The offset in leaf data at which the author, table and key begin. */
         static final int NAMES = EntryLeaf.FIXED - Hash.LENGTH;
 
         private static final int KIND = 1;
         private static final int EXPIRES_AT = 16;
 
-        /** Offsets of the lowest bytes of the lengths. */
+        /**
+         * The offset in leaf data of the low byte of the author's length. The next three constants are the same for the
+         * other lengths.
+         */
         private static final int AUTHOR_LENGTH = 5;
 
         private static final int TABLE_LENGTH = 7;
@@ -256,7 +281,10 @@ final class ShortFrameFormat {
 
         private ShortLeaf() {}
 
-        /** Whether the entry has no salt, no flag and no expiry, and each of its lengths fits into one byte. */
+        /**
+         * Returns whether a short frame can represent this leaf data: it has no salt, flags or expiry, and each length
+         * fits into one byte.
+         */
         static boolean fits(byte[] leaf) {
             return (SegmentFormat.getLong(leaf, 0) & 0xff00_ffff_ff00_ff00L) == (long) EntryLeaf.FORMAT << 56
                     && (leaf[KIND] == EntryLeaf.KIND_PUT || leaf[KIND] == EntryLeaf.KIND_DELETE)
@@ -264,7 +292,10 @@ final class ShortFrameFormat {
                     && SegmentFormat.getLong(leaf, EXPIRES_AT) == 0;
         }
 
-        /** The shape of an entry that {@link #fits}. */
+        /**
+         * Packs an entry's kind and the lengths of its author, table and key into four bytes. {@link #fits} must be
+         * true for the entry.
+         */
         static int shape(byte[] leaf) {
             return leaf[KIND] << 24
                     | (leaf[AUTHOR_LENGTH] & 0xff) << 16
@@ -272,7 +303,10 @@ final class ShortFrameFormat {
                     | (leaf[KEY_LENGTH] & 0xff);
         }
 
-        /** Completes leaf data that has only its names and zeros. The value must follow it in the array. */
+        /**
+         * Fills in the format, kind, lengths and value digest of the leaf data at {@code at}. The array must already
+         * contain the author, table and key, zeros in the other fields, and the value directly after the leaf data.
+         */
         static void complete(byte[] array, int at, int length, int shape, int valueLength) {
             array[at] = EntryLeaf.FORMAT;
             array[at + KIND] = (byte) (shape >>> 24);

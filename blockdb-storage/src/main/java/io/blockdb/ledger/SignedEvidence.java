@@ -3,20 +3,20 @@ package io.blockdb.ledger;
 import java.io.IOException;
 
 /**
- * The minimum length of a ledger, known from a signature. Blocks are synced before they are signed, so a shorter ledger
- * is damaged.
+ * Tells recovery how many blocks a signed checkpoint covers. Blocks are synced before they are signed, so a shorter
+ * ledger is corrupt.
  *
  * <p>Threading: called by the thread that opens the ledger.
  */
 @FunctionalInterface
 public interface SignedEvidence {
     /**
-     * Called when the apparent end of the ledger is known, so that the signature is checked only if it matters.
+     * Returns the number of signed blocks if that exceeds {@code blocks}, and otherwise any number up to
+     * {@code blocks}. Recovery calls this once it has found the apparent end of the ledger, so the signature needs
+     * checking only if it matters.
      *
-     * @param blocks number of blocks found
-     * @return the number of signed blocks if it is greater than {@code blocks}; otherwise any number up to
-     *     {@code blocks}
-     * @throws IOException if the evidence cannot be read
+     * @param blocks the number of blocks that recovery has found
+     * @throws IOException if the signed checkpoint cannot be read
      */
     long beyond(long blocks) throws IOException;
 }

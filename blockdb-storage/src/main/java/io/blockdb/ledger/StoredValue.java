@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 public final class StoredValue {
     private static final byte[] EMPTY = {};
 
-    /** A value that was erased. */
+    /** The placeholder for an erased value, which has neither bytes nor a salt. */
     public static final StoredValue ERASED = new StoredValue(null, EMPTY);
 
     private final byte @Nullable [] value;
@@ -21,22 +21,25 @@ public final class StoredValue {
         this.salt = salt;
     }
 
-    /** A value without a salt. */
+    /** Wraps a value that has no salt, and so cannot be erased. */
     public static StoredValue unsalted(byte[] value) {
         return new StoredValue(value, EMPTY);
     }
 
-    /** Whether the value was erased. */
     public boolean isErased() {
         return value == null;
     }
 
-    /** The value. Throws if it was erased. */
+    /**
+     * Returns the value's bytes, without copying them.
+     *
+     * @throws NullPointerException if the value was erased
+     */
     public byte[] value() {
         return Objects.requireNonNull(value, "the value was erased");
     }
 
-    /** The salt, empty if there is none. */
+    /** Returns the salt, or an empty array if the value is unsalted or erased. */
     public byte[] salt() {
         return salt;
     }

@@ -9,9 +9,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Repairs the last segment after a {@link TailScan}: copies a torn tail to quarantine, removes it from the segment, and
- * rewrites all frames that are not known to be synced. Everything is synced when a method returns. After a crash in
- * between, the next recovery does the same again.
+ * Repairs the last segment after a {@link TailScan}: copies a torn tail to quarantine, truncates it, and rewrites all
+ * frames that are not known to be synced. Each method syncs its changes before it returns. The steps are idempotent, so
+ * after a crash the next recovery repeats them.
  */
 final class TailRepair {
     private static final int CHUNK = 1 << 20;
@@ -21,7 +21,11 @@ final class TailRepair {
     private final Path quarantine;
     private final List<String> notes;
 
-    /** @param notes receives one sentence for each action */
+    /**
+     * Creates a repairer for the segments in {@code directory}, which saves removed data in {@code quarantine}.
+     *
+     * @param notes receives a message of one sentence for each action
+     */
     TailRepair(FileSystem fileSystem, Path directory, Path quarantine, List<String> notes) {
         this.fileSystem = fileSystem;
         this.directory = directory;
@@ -29,7 +33,10 @@ final class TailRepair {
         this.notes = notes;
     }
 
-    /** Repairs a segment with blocks. */
+    /**
+     * Makes the valid blocks of the last segment durable: quarantines and truncates a torn tail, rewrites the frames
+     * that may be unsynced and any seal, and syncs the file. The ledger must have at least one block.
+     */
     void settle(Segment segment, TailScan.Result scan) throws IOException {
         long end = scan.end().place().offset();
         long rewriteFrom = end;
@@ -41,7 +48,8 @@ final class TailRepair {
             }
         }
         boolean sealed = scan.sealOffset() >= 0;
-        // A thin or packed file was sealed and synced. It is the last one only if its empty successor was lost.
+        // A thin or compressed file was already sealed and synced. It can be the last segment only if its empty
+        // successor was lost.
         if (segment.file().isRewritten()) {
             if (!sealed || scan.torn() != null) {
                 throw new CorruptionException(
@@ -86,7 +94,10 @@ final class TailRepair {
         }
     }
 
-    /** Deletes a segment without blocks, after copying its content to quarantine if {@code keep} is set. */
+    /**
+     * Deletes a segment that has no valid block. If {@code keep} is set, first copies its content to the quarantine
+     * directory.
+     */
     void remove(Path segment, boolean keep) throws IOException {
         if (keep) {
             quarantine(segment, 0);

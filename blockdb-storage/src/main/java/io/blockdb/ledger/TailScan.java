@@ -9,37 +9,37 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the end of the ledger in its last segment, and distinguishes a torn write from damage.
+ * Scans the last segment to find the end of the ledger, and distinguishes a torn write from corruption.
  *
  * <ol>
- *   <li>The ledger consists of consecutive valid frames, up to a seal, the end of the file, or zeros up to its end. A
- *       frame is valid if the checksums of its head, its body and each of its value frames are correct.
+ *   <li>The ledger consists of consecutive valid frames, up to a seal, the end of the file, or trailing zeros. A frame
+ *       is valid if the checksums of its head, its body and each of its value frames are correct.
  *   <li>After the first invalid frame, the rest of the segment is searched for frame heads ({@link FrameHeadSearch}).
- *   <li>Evidence that a block was synced is what the caller knows (from the record of a clean close, the manifest and
- *       signatures), and durable_blocks of every valid head: of the invalid frame, and of all frames before and after
- *       it, even if the rest of the frame is damaged.
- *   <li>An invalid frame or an end before the last synced block is damage. Otherwise it is a torn write that was never
- *       acknowledged, and the ledger ends before it.
- *   <li>A valid frame that does not follow the previous one is always damage.
+ *   <li>Evidence that a block was synced comes from the caller (the {@code HEAD} file, the manifest and signatures),
+ *       and from the durable_blocks field of every valid frame head. That includes the heads of the invalid frame and
+ *       of later ones, even if the rest of their frame is corrupt.
+ *   <li>If the ledger ends or has an invalid frame before the last synced block, it is corrupt. Otherwise the invalid
+ *       frame is a torn write that was never acknowledged, and the ledger ends before it.
+ *   <li>A valid frame that does not follow the previous one always means corruption.
  *   <li>An invalid salted value is a torn write only if its block is not known to be synced. In a synced block it is
- *       either partly erased or damaged. Readers can decide that later, because they know the entries.
+ *       either partly erased or corrupt. Readers decide that later, from the entries of {@code _erasures}.
  * </ol>
  *
- * <p>One case cannot be decided: the last block after a crash, if there is no evidence that it was synced. A flipped
- * bit in it looks the same as a torn write. The block is removed, saved in quarantine and reported.
+ * <p>One case is undecidable: the last block after a crash, if there is no evidence that it was synced. A flipped bit
+ * in it looks the same as a torn write. The block is truncated, saved in quarantine and reported.
  */
 final class TailScan {
-    /** The location of a frame in the segment. */
+    /** The height of a valid block, and the offset of its frame in the segment. */
     record Frame(long height, long offset) {}
 
     /**
-     * The result of the scan.
+     * Where the ledger ends, and what {@link TailRepair} must repair.
      *
      * @param end the point after the last valid block
-     * @param durableBlocks number of blocks known to be synced
-     * @param frames the last valid frames; at least those that are not known to be synced
-     * @param sealOffset offset of the segment's seal, -1 if it has none
-     * @param torn why the tail cannot be read; null if nothing is torn
+     * @param durableBlocks the number of blocks known to be synced
+     * @param frames the last valid frames, including all that are not known to be synced
+     * @param sealOffset the offset of the segment's seal, or -1 if it has none
+     * @param torn the error found in the torn write after {@code end}, or null if nothing is torn
      */
     record Result(
             LedgerPoint end,
@@ -48,8 +48,8 @@ final class TailScan {
             long sealOffset,
             @Nullable CorruptionException torn) {}
 
-    /** The distance from the end of the file at which {@link #lateStart} looks first. */
-    private static final long FIRST_LOOK = 512 << 10;
+    /** The distance in bytes from the end of the file at which {@link #lateStart} probes first. */
+    private static final long FIRST_PROBE_DISTANCE = 512 << 10;
 
     private final SegmentReader reader;
     private LedgerPoint point;
@@ -58,16 +58,18 @@ final class TailScan {
     private final Deque<Frame> frames = new ArrayDeque<>();
 
     /**
-     * The point before the first block that has an invalid salted value and is not known to be synced; null if there is
-     * none.
+     * The point before the first block that has an invalid salted value and is not known to be synced, or null if there
+     * is none. The ledger is truncated there unless later evidence shows that the block was synced.
      */
-    private @Nullable LedgerPoint doubtfulFrom;
+    private @Nullable LedgerPoint possiblyTornFrom;
 
-    private @Nullable CorruptionException doubt;
+    private @Nullable CorruptionException saltedValueError;
 
     /**
-     * @param start a point in this segment
-     * @param durableBlocks number of blocks that other sources know to be synced
+     * Prepares a scan of {@code segment}.
+     *
+     * @param start the point in this segment at which to start
+     * @param durableBlocks the number of blocks that other evidence shows to be synced
      */
     TailScan(Segment segment, LedgerPoint start, long durableBlocks) {
         this.reader = new SegmentReader(segment, SegmentReader.WINDOW);
@@ -76,17 +78,18 @@ final class TailScan {
     }
 
     /**
-     * Finds a point near the end of a segment that is known to be synced, so that no write before it can be torn. Looks
-     * at frames further and further from the end, until one is covered by the durable_blocks of a later one.
+     * Returns a synced point near the end of a segment, so that recovery need not scan the earlier frames for torn
+     * writes. Probes frames at doubling distances from the end, until a later frame's durable_blocks covers the probed
+     * one.
      *
-     * @return {@code start} if there is no such point after it, or if a frame on the way is invalid
+     * @return {@code start} if no later such point is found, or if a probed frame is invalid
      */
     static LedgerPoint lateStart(Segment segment, LedgerPoint start) throws IOException {
         SegmentReader reader = new SegmentReader(segment, SegmentReader.SMALL_WINDOW);
         long size = segment.size() & -Long.BYTES;
         long durable = 0;
         try {
-            for (long back = FIRST_LOOK; size - back > start.place().offset(); back *= 2) {
+            for (long back = FIRST_PROBE_DISTANCE; size - back > start.place().offset(); back *= 2) {
                 long at = FrameHeadSearch.frames(segment::read, segment.header().nonce(), size - back)
                         .next();
                 if (at >= 0) {
@@ -99,15 +102,15 @@ final class TailScan {
             }
             return start;
         } catch (CorruptionException e) {
-            return start; // The scan will find it again, and say what it is.
+            return start; // The full scan finds this frame again, and classifies it as torn or corrupt.
         }
     }
 
     /**
-     * Runs the scan.
+     * Scans to the end of the segment's valid frames, and classifies anything invalid after them.
      *
-     * @param signed called with the apparent end of the ledger
-     * @throws CorruptionException if the segment is damaged
+     * @param signed called with the ledger's apparent block count, for further evidence of synced blocks
+     * @throws CorruptionException if a synced block is missing or invalid, or a valid block breaks the chain
      */
     Result run(SignedEvidence signed) throws IOException {
         CorruptionException torn = null;
@@ -125,29 +128,30 @@ final class TailScan {
                 add(block);
             }
         }
-        LedgerPoint doubtful = doubtfulFrom;
-        durableBlocks = Math.max(durableBlocks, signed.beyond((doubtful == null ? point : doubtful).blocks()));
-        if (doubtful != null && durableBlocks <= doubtful.blocks()) {
-            torn = doubt;
-            point = doubtful;
+        LedgerPoint possiblyTorn = possiblyTornFrom;
+        durableBlocks = Math.max(durableBlocks, signed.beyond((possiblyTorn == null ? point : possiblyTorn).blocks()));
+        if (possiblyTorn != null && durableBlocks <= possiblyTorn.blocks()) {
+            torn = saltedValueError;
+            point = possiblyTorn;
             sealOffset = -1;
-            frames.removeIf(frame -> frame.height() >= doubtful.blocks());
+            frames.removeIf(frame -> frame.height() >= possiblyTorn.blocks());
         }
         if (durableBlocks > point.blocks()) {
-            throw damage(torn);
+            throw corruption(torn);
         }
         return new Result(point, durableBlocks, List.copyOf(frames), sealOffset, torn);
     }
 
     /**
-     * The readable part of a segment.
+     * The readable prefix of a segment.
      *
      * @param end the point after the last readable block
-     * @param bad the damage after it, or null if there is none up to the seal or the end of the file
+     * @param bad the corruption that follows {@code end}, or null if the segment is readable up to its seal or the end
+     *     of its data
      */
     record Prefix(LedgerPoint end, @Nullable CorruptionException bad) {}
 
-    /** Reads up to the first damage, regardless of what is known to be synced. */
+    /** Scans up to the first invalid frame, without deciding whether that is a torn write or corruption. */
     Prefix readablePrefix() throws IOException {
         try {
             for (LedgerBlock block; (block = nextBlock()) != null; ) {
@@ -159,7 +163,10 @@ final class TailScan {
         }
     }
 
-    /** Reads the next valid frame; null at the seal or the end of an unsealed segment. */
+    /**
+     * Reads the next block, and verifies the checksums of its unsalted values. Returns null at the seal, or at the end
+     * of an unsealed segment.
+     */
     private @Nullable LedgerBlock nextBlock() throws IOException {
         long offset = point.place().offset();
         switch (reader.kindAt(offset)) {
@@ -189,12 +196,12 @@ final class TailScan {
         while (!frames.isEmpty() && frames.getFirst().height() < durableBlocks) {
             frames.removeFirst();
         }
-        if (before.blocks() >= durableBlocks && doubtfulFrom == null) {
+        if (before.blocks() >= durableBlocks && possiblyTornFrom == null) {
             try {
                 block.checkValueFrames(true);
             } catch (CorruptionException e) {
-                doubtfulFrom = before;
-                doubt = e;
+                possiblyTornFrom = before;
+                saltedValueError = e;
             }
         }
     }
@@ -208,7 +215,7 @@ final class TailScan {
         }
     }
 
-    private CorruptionException damage(@Nullable CorruptionException bad) {
+    private CorruptionException corruption(@Nullable CorruptionException bad) {
         String evidence = "this is damage, not a torn write: block " + point.blocks() + " is missing or damaged, but "
                 + durableBlocks + " blocks were known to be on disk";
         String file = reader.segment().name();

@@ -19,21 +19,21 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recomputes the files of the ledger tree from the block hashes, which the caller adds in the order of the ledger, and
- * reports every difference. Only the recorded part of the files is compared. Data after it is not valid yet, and is
- * rewritten after a crash.
+ * Verifies the files of the ledger's Merkle tree. It recomputes them from the block hashes, which the caller adds in
+ * ledger order, and reports every difference. Only the part that {@code STATE} records is compared. Later data is not
+ * valid yet, and is rewritten after a crash.
  *
- * <p>It does not use the memory of an open database, but can run at the same time, because the recorded part never
- * changes.
+ * <p>The audit shares no memory with an open database, but can run concurrently with one, because the recorded part
+ * never changes.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class TreeAudit implements Closeable {
     private static final int LENGTH = Hash.LENGTH;
     private static final int GROUP = TreeFormat.GROUP;
     private static final int WINDOW = 64 << 10;
 
-    /** Maximum number of differences reported for one file. The last report says that there are more. */
+    /** The maximum number of differences that are reported for one file. The last report says that more follow. */
     private static final int PROBLEMS_MAX = 100;
 
     private final TreeFormat.@Nullable State state;
@@ -45,10 +45,10 @@ public final class TreeAudit implements Closeable {
         this.state = state;
     }
 
-    /** A file that is compared with the computed hashes. */
+    /** Compares one file of the tree, which holds the nodes of one height, with the recomputed hashes. */
     private final class Level {
         private final String name;
-        /** Number of hashes that the file must have. */
+        /** The number of hashes that the file must contain according to {@code STATE}. */
         private final long recorded;
 
         private final @Nullable ReadableFile file;
@@ -56,12 +56,12 @@ public final class TreeAudit implements Closeable {
         private long windowStart;
         private int windowLength;
 
-        /** The last hashes, which do not fill a group yet. */
+        /** The most recent hashes of this level, which do not yet fill a group of 16. */
         private final byte[] group = new byte[GROUP * LENGTH];
 
         private long count;
-        private long badFrom = -1;
-        private int told;
+        private long mismatchFrom = -1;
+        private int reported;
 
         Level(String name, long recorded, @Nullable ReadableFile file) {
             this.name = name;
@@ -70,7 +70,8 @@ public final class TreeAudit implements Closeable {
         }
 
         /**
-         * Adds the next hash. If it completes a group, returns the group's hash for the level above, otherwise null.
+         * Compares the next recomputed hash with the file. If the hash completes a group of 16, returns the group's
+         * root for the level above, and otherwise null.
          */
         @Nullable
         Hash add(Hash hash) {
@@ -84,17 +85,20 @@ public final class TreeAudit implements Closeable {
 
         private void compare(Hash hash) {
             boolean same = load() && hash.matches(window, (int) (count * LENGTH - windowStart));
-            if (!same && badFrom < 0) {
-                badFrom = count;
+            if (!same && mismatchFrom < 0) {
+                mismatchFrom = count;
             } else if (same) {
-                tellBad(count);
+                reportMismatchedRange(count);
             }
             if (count == recorded - 1) {
-                tellBad(recorded);
+                reportMismatchedRange(recorded);
             }
         }
 
-        /** Loads the next hash into the window. Returns false if the file ends before it or cannot be read. */
+        /**
+         * Ensures that the read buffer contains the file's next hash. Returns false if the file is missing, too short
+         * or unreadable.
+         */
         private boolean load() {
             long offset = count * LENGTH;
             if (offset + LENGTH > windowStart + windowLength) {
@@ -103,34 +107,37 @@ public final class TreeAudit implements Closeable {
                 try {
                     windowLength = file == null ? 0 : file.read(offset, window, 0, WINDOW);
                 } catch (IOException e) {
-                    tell(new CorruptionException(name, offset, WINDOW, "cannot be read: " + e.getMessage(), e));
+                    report(new CorruptionException(name, offset, WINDOW, "cannot be read: " + e.getMessage(), e));
                 }
             }
             return offset + LENGTH <= windowStart + windowLength;
         }
 
-        private void tellBad(long end) {
-            if (badFrom >= 0) {
-                tell(new CorruptionException(
+        private void reportMismatchedRange(long end) {
+            if (mismatchFrom >= 0) {
+                report(new CorruptionException(
                         name,
-                        badFrom * LENGTH,
-                        (end - badFrom) * LENGTH,
-                        end - badFrom + " hashes are missing, or do not match the ledger"));
-                badFrom = -1;
+                        mismatchFrom * LENGTH,
+                        (end - mismatchFrom) * LENGTH,
+                        end - mismatchFrom + " hashes are missing, or do not match the ledger"));
+                mismatchFrom = -1;
             }
         }
 
-        private void tell(CorruptionException problem) {
-            told++;
-            if (told < PROBLEMS_MAX) {
+        private void report(CorruptionException problem) {
+            reported++;
+            if (reported < PROBLEMS_MAX) {
                 problems.add(problem);
-            } else if (told == PROBLEMS_MAX) {
+            } else if (reported == PROBLEMS_MAX) {
                 problems.add(
                         new CorruptionException(name, problem.offset(), 0, "more differences from here on", problem));
             }
         }
 
-        /** Combines the hashes that do not fill a group yet with the hash of everything to the right of them. */
+        /**
+         * Computes this level's part of the tree's right edge, by combining the hashes of its incomplete group with
+         * {@code right}, the root of all later leaves. Null stands for no leaves.
+         */
         private @Nullable Hash edge(@Nullable Hash right) {
             Hash hash = right;
             for (Hash left : subtrees()) {
@@ -139,7 +146,7 @@ public final class TreeAudit implements Closeable {
             return hash;
         }
 
-        /** The roots of the perfect subtrees of the hashes that do not fill a group yet, from right to left. */
+        /** Returns the roots of the perfect subtrees that make up this level's incomplete group, from right to left. */
         private List<Hash> subtrees() {
             List<Hash> roots = new ArrayList<>();
             int rest = (int) (count % GROUP);
@@ -155,11 +162,11 @@ public final class TreeAudit implements Closeable {
     }
 
     /**
-     * Starts an audit.
+     * Opens the tree's files for an audit. A corrupt or foreign {@code STATE} file is reported as a difference.
      *
-     * @param fileSystem used to read the files, bypassing the system's cache
-     * @param directory directory of the tree, {@code tree/} in the data directory; need not exist
-     * @param ledgerId the id of the ledger
+     * @param fileSystem used to read the files, bypassing the page cache
+     * @param directory the tree's directory, {@code tree/} in the data directory, which need not exist
+     * @param ledgerId the id of the ledger to which the tree must belong
      */
     public static TreeAudit open(FileSystem fileSystem, Path directory, LedgerId ledgerId) throws IOException {
         TreeFormat.State state = null;
@@ -193,7 +200,10 @@ public final class TreeAudit implements Closeable {
         return audit;
     }
 
-    /** Number of recorded blocks; 0 if there is no record or it cannot be used. */
+    /**
+     * Returns the number of blocks that the tree's {@code STATE} file records, or 0 if that file is missing or
+     * unusable.
+     */
     public long recorded() {
         return state == null ? 0 : state.point().blocks();
     }
@@ -226,7 +236,10 @@ public final class TreeAudit implements Closeable {
         }
     }
 
-    /** The hashes of each level that do not fill a group yet. They sum up all blocks so far. */
+    /**
+     * Returns the hashes in each level's incomplete group, lowest level first. They summarise all blocks added so far,
+     * so {@link #continueAfter} can resume from them.
+     */
     public List<Hash> openHashes() {
         List<Hash> hashes = new ArrayList<>();
         for (Level level : levels) {
@@ -238,10 +251,10 @@ public final class TreeAudit implements Closeable {
     }
 
     /**
-     * Continues after the blocks that an earlier audit has checked. Call this before the first block.
+     * Resumes an earlier audit that has checked the first {@code checked} blocks. Call this before adding any block.
      *
      * @param open the {@link #openHashes} of that audit
-     * @return the tree of these blocks
+     * @return the Merkle tree of the checked blocks
      */
     public MerkleTree continueAfter(long checked, List<Hash> open) {
         blocks = checked;
@@ -259,9 +272,12 @@ public final class TreeAudit implements Closeable {
         return new MerkleTree(checked, subtrees);
     }
 
-    /** The differences so far, in the order in which they were found. */
+    /**
+     * Returns the differences between the files and the recomputed hashes so far, in the order in which they were
+     * found.
+     */
     public List<CorruptionException> differences() {
-        levels.forEach(level -> level.tellBad(level.count));
+        levels.forEach(level -> level.reportMismatchedRange(level.count));
         return List.copyOf(problems);
     }
 

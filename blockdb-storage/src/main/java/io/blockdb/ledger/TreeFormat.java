@@ -15,30 +15,36 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of the ledger tree, {@code tree/}. They are derived: missing or wrong files are rebuilt from the ledger.
+ * The format of the files in {@code tree/}, which store the ledger's Merkle tree. They are derived data: missing or
+ * wrong files are rebuilt from the ledger.
  *
  * <p><b>{@code height-HH}</b>, HH = 00, 04, 08, ... 52: the hashes of the tree's nodes at that height, 32 bytes each,
- * without gaps. Height 0 has the leaves, which are the block hashes. A file contains only nodes with a full subtree.
- * The files whose height is a multiple of 8 contain the tiles of C2SP tlog-tiles: tile N of level L, with 256 hashes,
- * is the 8,192 bytes at 8,192 N of {@code height-(8 L)}, and the partial tile of width W is the first 32 W of them.
- * Data after the number of hashes that follows from the recorded size is not valid yet, and is rewritten.
+ * without gaps. Height 0 has the leaves, which are the block hashes. A file contains only nodes whose subtree is
+ * complete. The files whose height is a multiple of 8 contain the tiles of C2SP tlog-tiles: tile N of level L, with 256
+ * hashes, is the 8,192 bytes at 8,192 N of {@code height-(8 L)}, and the partial tile of width W is the first 32 W of
+ * them. Hashes beyond the tree size in {@code STATE} are not valid yet, and are rewritten.
  *
- * <p><b>{@code STATE}</b>: the size up to which the files are known to be complete and synced. The file is replaced
- * atomically, after the other files were synced.
+ * <p><b>{@code STATE}</b>: the tree size up to which the other files are known to be complete and synced. It is
+ * replaced atomically, after they were synced.
  *
- * <pre> 0 8 magic "BLOCKDBT" 8 4 CRC32C of bytes 12 to the end 12 4 format version, 1 16 16 ledger id 32 32 root of the
- * tree of all blocks before the point 64 104 the point of the ledger where the tree was recorded (LedgerPoint)
+ * <pre>
+ *   0   8  magic "BLOCKDBT"
+ *   8   4  CRC32C of bytes 12 to the end
+ *  12   4  format version, 1
+ *  16  16  ledger id
+ *  32  32  root of the tree of all blocks before the point
+ *  64 104  the point of the ledger where the tree was recorded (LedgerPoint)
  * </pre>
  *
- * <p>History: version 1, BlockDB 0.1.
+ * <p>Versions: all releases from BlockDB 0.1 on write version 1.
  */
 final class TreeFormat {
-    /** Name of the directory, which is next to the ledger's. */
+    /** The name of the tree's directory, which is a sibling of the ledger's. */
     static final String DIRECTORY = "tree";
 
     static final String STATE = "STATE";
 
-    /** Number of tree levels from one file to the next. */
+    /** The difference in tree height between consecutive files: only every fourth level is stored. */
     static final int HEIGHT_STEP = 4;
 
     /** Number of hashes in a file that are combined into one hash of the next file. */
@@ -50,34 +56,38 @@ final class TreeFormat {
     private static final String TEMPORARY = "STATE.tmp";
     private static final String STATE_DISPLAY_NAME = DIRECTORY + "/" + STATE;
 
-    /** Stored on disk, never change. */
+    /** The first eight bytes of {@code STATE}, "BLOCKDBT". Part of the file format, so it must never change. */
     private static final long MAGIC = 0x424c4f434b444254L;
 
     private static final int VERSION = 1;
     private static final int LENGTH = 64 + LedgerPoint.ENCODED_LENGTH;
-    /** Maximum length of the record in any version. */
+    /** The maximum length of the {@code STATE} file in bytes, in any format version. */
     private static final int LENGTH_MAX = 4096;
 
     private TreeFormat() {}
 
     /**
-     * The size up to which the files are complete and synced.
+     * The content of the {@code STATE} file: the point of the ledger up to which the tree's files are complete and
+     * synced.
      *
-     * @param root root of the tree with {@code point.blocks()} leaves
+     * @param root the root of the tree with {@code point.blocks()} leaves
      */
     record State(LedgerId ledgerId, Hash root, LedgerPoint point) {}
 
-    /** Name of the file with the nodes of a height. */
+    /** Returns the name of the file that stores the tree's nodes at {@code height}. */
     static String fileName(int height) {
         return (height < 10 ? "height-0" : "height-") + height;
     }
 
-    /** The name of a file of the tree in messages: its path in the data directory. */
+    /** Returns the path of the file for {@code height} relative to the data directory, for messages. */
     static String displayName(int height) {
         return DIRECTORY + "/" + fileName(height);
     }
 
-    /** Replaces the record. The other files and their names must be synced. */
+    /**
+     * Atomically replaces the {@code STATE} file. The files of hashes and their directory entries must already be
+     * synced.
+     */
     static void write(FileSystem fileSystem, Path directory, State state) throws IOException {
         ByteWriter out = new ByteWriter(LENGTH);
         out.i64(MAGIC).i32(0).i32(VERSION);
@@ -87,7 +97,7 @@ final class TreeFormat {
         AtomicFileWriter.write(fileSystem, directory, STATE, TEMPORARY, out.array(), LENGTH);
     }
 
-    /** Deletes the record, so that the next open for writing rebuilds the tree. */
+    /** Durably deletes the {@code STATE} file, so that the next open for writing rebuilds the tree. */
     static void deleteState(FileSystem fileSystem, Path directory) throws IOException {
         Path state = directory.resolve(STATE);
         if (fileSystem.exists(state)) {
@@ -96,7 +106,7 @@ final class TreeFormat {
         }
     }
 
-    /** Reads the record; null if there is none. */
+    /** Reads and validates the {@code STATE} file, bypassing the page cache. Returns null if there is no such file. */
     static @Nullable State read(FileSystem fileSystem, Path directory) throws IOException {
         Path path = directory.resolve(STATE);
         if (!fileSystem.exists(path)) {

@@ -13,11 +13,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes of the ledger tree at one height, which are stored in one file: a growing array of hashes. The newest ones
- * stay in memory until there are enough for a write.
+ * The nodes of the ledger's Merkle tree at one height: an append-only array of hashes, stored in one file. The newest
+ * hashes are buffered in memory until there are enough for a write.
  *
- * <p>Threading: one thread appends; any thread reads what was appended before, without a lock; {@link #writeThrough}
- * and {@link #sync} from any thread.
+ * <p>Threading: one thread appends. Any thread may read the hashes appended so far without a lock, and may call
+ * {@link #writeThrough} and {@link #sync}.
  */
 final class TreeLevel implements Closeable {
     private static final int LENGTH = Hash.LENGTH;
@@ -25,10 +25,10 @@ final class TreeLevel implements Closeable {
     private final FileSystem fileSystem;
     private final Path path;
     private final int height;
-    /** Number of hashes that are collected for one write. */
+    /** The number of hashes that are buffered for one write. */
     private final int capacity;
 
-    /** Number of hashes. Written by the appending thread. */
+    /** The number of hashes in this level, including buffered ones. Written only by the appending thread. */
     private final AtomicLong count = new AtomicLong();
 
     private volatile Tail tail = new Tail(0, new byte[0]);
@@ -46,11 +46,12 @@ final class TreeLevel implements Closeable {
     private volatile @Nullable ReadableFile reader;
 
     /**
-     * The newest hashes. Each position is written only once, before the count includes it.
+     * The in-memory buffer of the newest hashes. Each slot is written only once, before {@link #count} includes it, so
+     * readers need no lock.
      *
-     * @param first number of the first one, a multiple of the group's size
+     * @param first the index in the level of the buffer's first hash, a multiple of the group size
      */
-    @SuppressWarnings("ArrayRecordComponent") // Shared on purpose, and never compared.
+    @SuppressWarnings("ArrayRecordComponent") // The array is shared on purpose, and never compared.
     private record Tail(long first, byte[] bytes) {}
 
     TreeLevel(FileSystem fileSystem, Path directory, int height, int capacity) {
@@ -64,27 +65,29 @@ final class TreeLevel implements Closeable {
         return height;
     }
 
-    /** The name of the file in messages. */
+    /** Returns the file's path relative to the data directory, for messages. */
     String name() {
         return TreeFormat.displayName(height);
     }
 
-    /** Number of hashes. */
+    /** Returns the number of hashes in this level, including those not yet written to the file. */
     long count() {
         return count.get();
     }
 
     /**
-     * Starts with the hashes that the file is known to have.
+     * Initialises the level with the hashes that its file is known to contain, and loads the last incomplete group into
+     * memory.
      *
-     * @param known number of these hashes
-     * @param room minimum number of further hashes to keep in memory before a write; a multiple of the group's size
-     * @throws CorruptionException if the file is shorter
+     * @param known the number of valid hashes in the file
+     * @param bufferedMin the minimum number of further hashes that can be buffered before a write; a multiple of the
+     *     group size
+     * @throws CorruptionException if the file has fewer hashes
      */
-    void startAt(long known, int room) throws IOException {
+    void startAt(long known, int bufferedMin) throws IOException {
         long first = known & -TreeFormat.GROUP;
         int rest = (int) (known - first);
-        byte[] bytes = new byte[(TreeFormat.GROUP + Math.max(capacity, room)) * LENGTH];
+        byte[] bytes = new byte[(TreeFormat.GROUP + Math.max(capacity, bufferedMin)) * LENGTH];
         if (known > 0) {
             readFile(first, rest, bytes);
             if (rest == 0) {
@@ -98,7 +101,7 @@ final class TreeLevel implements Closeable {
         }
     }
 
-    /** Removes the data after the known hashes, which is not valid. */
+    /** Truncates the file after the hashes that are known to be valid. */
     void cut() throws IOException {
         synchronized (this) {
             if (fileSystem.exists(path) && fileSystem.size(path) > written * LENGTH) {
@@ -108,7 +111,7 @@ final class TreeLevel implements Closeable {
         }
     }
 
-    /** Appends a hash. */
+    /** Appends a hash to the buffer. If the buffer is full, first writes it to the file. */
     void append(Hash hash) throws IOException {
         long number = count.getPlain();
         Tail current = tail;
@@ -151,17 +154,17 @@ final class TreeLevel implements Closeable {
         return file;
     }
 
-    /** Writes those of the first {@code through} hashes that are not written yet. */
+    /** Writes buffered hashes to the file, so that it contains at least the first {@code through}. Does not sync. */
     synchronized void writeThrough(long through) throws IOException {
         write(tail, through);
     }
 
-    /** Number of hashes that exist only in memory. */
+    /** Returns the number of hashes that exist only in memory. */
     synchronized long unwritten() {
         return count() - written;
     }
 
-    /** Syncs what was written before the call. */
+    /** Makes the hashes that were written to the file before this call durable. Buffered hashes are not written. */
     void sync() throws IOException {
         WritableFile file;
         synchronized (this) {
@@ -177,10 +180,11 @@ final class TreeLevel implements Closeable {
     }
 
     /**
-     * Reads hashes that were appended before.
+     * Copies {@code howMany} hashes, which must already be appended and lie within one group of 16, to the start of
+     * {@code target}.
      *
-     * @param from number of the first one; with {@code howMany}, within one group
-     * @throws CorruptionException if the file has become shorter
+     * @param from the index of the first hash in this level
+     * @throws CorruptionException if the file has been truncated
      */
     void read(long from, int howMany, byte[] target) throws IOException {
         Tail current = tail;

@@ -16,33 +16,37 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes of the ledger tree. Leaves are appended, and the levels above are completed when they are needed
- * ({@link #grow}). Every node with a full subtree can be read, which takes at most one read of a group of 16 hashes.
- * The content of the files is not verified here; callers must check the proofs that they build from it.
+ * Stores the nodes of the ledger's Merkle tree, and builds roots and proof paths from them. Leaves are appended, and
+ * the upper levels are computed lazily ({@link #grow}). Every fourth level is stored, so the root of any perfect
+ * subtree takes at most one read of a <i>group</i> of 16 hashes. The files' content is not verified here, so callers
+ * must check the resulting proofs.
  *
- * <p>Groups are cached with their inner nodes, up to 6 MB. The groups of leaves have a separate cache, because nearly
- * every path needs the groups above.
+ * <p>Up to 6 MB of groups are cached together with their inner nodes. Groups of leaves have a separate cache, so that
+ * they do not evict the upper groups, which nearly every path needs.
  *
- * <p>Threading: one thread appends; all other methods may be called from any thread.
+ * <p>Threading: one thread appends. All other methods are thread-safe.
  */
 final class TreeNodes implements Closeable {
     private static final int STEP = TreeFormat.HEIGHT_STEP;
     private static final int GROUP = TreeFormat.GROUP;
     private static final int LENGTH = Hash.LENGTH;
 
-    /** Number of leaves in one write: 64 KiB, the hashes of eight tiles. */
+    /** The number of leaves that are buffered for one write. They take 64 KiB, which is eight tiles of 256 hashes. */
     private static final int LEAVES_PER_WRITE = 2048;
 
     private static final int NODES_PER_WRITE = 256;
 
-    /** Disk space for each leaf, in all files together. */
+    /** The disk space in bytes that each leaf takes, including its share of the upper levels' files. */
     static final int BYTES_PER_LEAF = 35;
 
     private static final int LEAF_GROUPS_KEPT = 1024;
 
     private static final int INNER_GROUPS_KEPT = 4096;
 
-    /** Index of the first node of each height in a group: 16 nodes of height 0, then 8, 4 and 2. */
+    /**
+     * The index at which each height begins in a cached group's array, which has 16 nodes of relative height 0,
+     * followed by 8, 4 and 2 inner nodes.
+     */
     private static final int[] BEGIN = {0, 16, 24, 28};
 
     private static final int NODES_PER_GROUP = 30;
@@ -51,23 +55,30 @@ final class TreeNodes implements Closeable {
 
     private final List<TreeLevel> levels = new ArrayList<>();
 
-    /** Both hold full groups with their inner nodes, by {@code number * FILES_MAX + level}. */
+    /**
+     * Caches complete groups of leaves with their inner nodes, as {@link #innerGroups} does for the upper levels. The
+     * key is {@code number * FILES_MAX + level}.
+     */
     private final Cache<Long, byte[]> leafGroups = newCache(LEAF_GROUPS_KEPT);
 
     private final Cache<Long, byte[]> innerGroups = newCache(INNER_GROUPS_KEPT);
     private final Object growLock = new Object();
 
-    /** Number of leaves for which all levels are complete. Written under {@link #growLock}. */
+    /** The number of leaves for which all upper levels have been computed. Written under {@link #growLock}. */
     private volatile long grown;
 
-    /** Whether another instance writes the files now. Written under {@link #growLock}. */
+    /**
+     * Whether a rebuild has taken over the tree's files, so that this instance must not write them. Written under
+     * {@link #growLock}.
+     */
     private volatile boolean retired;
 
     private volatile @Nullable RightEdge rightEdge;
 
     /**
-     * The nodes of one tree size that no full group contains, by {@code index * 64 + height}: at most 30 on each level.
-     * Nearly every inclusion path needs several of them, and consecutive receipts usually have the same size.
+     * A cache of the nodes on the right edge of the tree with {@code size} leaves, keyed by
+     * {@code index * 64 + height}. These nodes belong to no complete group, and each stored level has at most 30.
+     * Nearly every inclusion proof needs several of them, and consecutive receipts usually have the same tree size.
      */
     private record RightEdge(long size, Map<Long, Hash> nodes) {}
 
@@ -81,32 +92,36 @@ final class TreeNodes implements Closeable {
         return new Cache<>(CachePool.PROCESS, groups * (GROUP_BYTES + Cache.ENTRY_BYTES));
     }
 
-    /** Approximate disk space needed for the nodes that exist only in memory. */
+    /** Returns the approximate disk space in bytes that the nodes that exist only in memory will need. */
     long unwrittenBytes() {
         return levels.get(0).unwritten() * BYTES_PER_LEAF;
     }
 
-    /** Number of leaves. */
+    /** Returns the number of leaves. */
     long size() {
         return levels.get(0).count();
     }
 
     /**
-     * Starts with the nodes that the files are known to have.
+     * Initialises all levels with the nodes that the files are known to contain.
      *
-     * @param size number of leaves
-     * @param held size up to which the tree may grow before anything is written
+     * @param size the number of valid leaves in the files
+     * @param capacity the number of leaves up to which the tree can grow in memory before anything is written
      */
-    void startAt(long size, long held) throws IOException {
+    void startAt(long size, long capacity) throws IOException {
         forgetGroups();
         for (int i = 0; i < levels.size(); i++) {
-            long more = (held >> i * STEP) - (size >> i * STEP);
+            long more = (capacity >> i * STEP) - (size >> i * STEP);
             levels.get(i).startAt(size >> i * STEP, (int) (more + GROUP - 1) & -GROUP);
         }
         grown = size;
     }
 
-    /** Removes the invalid data at the end of the files with these names. */
+    /**
+     * Truncates each level's file after its valid hashes.
+     *
+     * @param names the file names in the tree's directory. Levels without a file are skipped
+     */
     void cut(Collection<String> names) throws IOException {
         for (TreeLevel level : levels) {
             if (names.contains(TreeFormat.fileName(level.height()))) {
@@ -115,12 +130,12 @@ final class TreeNodes implements Closeable {
         }
     }
 
-    /** Appends a leaf: a copy of 32 bytes, and a write every two thousand leaves. */
+    /** Appends a leaf. This usually just copies 32 bytes, and writes to the file once in about two thousand calls. */
     void append(Hash leaf) throws IOException {
         levels.get(0).append(leaf);
     }
 
-    /** Completes the levels above the leaves. There is something to do only after every sixteenth leaf. */
+    /** Computes the missing nodes of the stored upper levels. Only every sixteenth leaf creates such work. */
     void grow() throws IOException {
         growTo(size());
     }
@@ -144,7 +159,10 @@ final class TreeNodes implements Closeable {
         }
     }
 
-    /** Stops writing to the files. After this returns, only an append could still write. */
+    /**
+     * Stops the computation of upper levels, so that a rebuild can take over the files. The caller must also stop
+     * appending leaves, which would still write.
+     */
     void retire() {
         synchronized (growLock) {
             retired = true;
@@ -157,7 +175,7 @@ final class TreeNodes implements Closeable {
         }
     }
 
-    /** Writes and syncs all nodes of the tree of the first {@code size} leaves that are not written yet. */
+    /** Writes the unwritten nodes of the tree of the first {@code size} leaves, and syncs all levels' files. */
     void persist(long size) throws IOException {
         growTo(size);
         for (int i = 0; i < levels.size(); i++) {
@@ -169,7 +187,8 @@ final class TreeNodes implements Closeable {
     }
 
     /**
-     * Root of the tree of the first {@code size} leaves. The root of all leaves is computed only from data in memory.
+     * Returns the Merkle root of the first {@code size} leaves. The root of the whole tree is computed only from data
+     * in memory.
      */
     Hash root(long size) throws IOException {
         growTo(size);
@@ -180,7 +199,10 @@ final class TreeNodes implements Closeable {
         return node(0, index);
     }
 
-    /** The roots of {@code count} adjacent full subtrees of a height, which must exist. */
+    /**
+     * Returns {@code count} adjacent nodes at {@code height}, starting at index {@code first}. Their subtrees must be
+     * complete.
+     */
     List<Hash> row(int height, long first, int count) throws IOException {
         growTo((first + count) << height);
         List<Hash> row = new ArrayList<>(count);
@@ -190,7 +212,10 @@ final class TreeNodes implements Closeable {
         return row;
     }
 
-    /** Path of a leaf in the tree of the first {@code size} leaves (RFC 9162, 2.1.3.1). */
+    /**
+     * Returns the unverified inclusion proof for leaf {@code index} in the tree of the first {@code size} leaves (RFC
+     * 9162, 2.1.3.1).
+     */
     List<Hash> inclusionPath(long index, long size) throws IOException {
         growTo(size);
         List<Hash> path = new ArrayList<>();
@@ -221,7 +246,10 @@ final class TreeNodes implements Closeable {
         return hash;
     }
 
-    /** Path from the tree of the first {@code from} leaves to that of the first {@code to} (RFC 9162, 2.1.4.1). */
+    /**
+     * Returns the unverified consistency proof between the trees of the first {@code from} and the first {@code to}
+     * leaves (RFC 9162, 2.1.4.1).
+     */
     List<Hash> consistencyPath(long from, long to) throws IOException {
         growTo(to);
         List<Hash> path = new ArrayList<>();
@@ -231,7 +259,7 @@ final class TreeNodes implements Closeable {
         return path;
     }
 
-    /** SUBPROOF(m, D[first:first + size], known) of RFC 9162, 2.1.4.1. */
+    /** Appends SUBPROOF(m, D[first:first + size], known) to {@code path}, as defined in RFC 9162, 2.1.4.1. */
     private void addSubproof(long first, long size, long m, boolean known, List<Hash> path) throws IOException {
         if (m == size) {
             if (!known) {
@@ -249,7 +277,10 @@ final class TreeNodes implements Closeable {
         }
     }
 
-    /** Root of a range of leaves. Its start must be a multiple of the size of its largest full subtree. */
+    /**
+     * Returns the Merkle root of the leaves from {@code from} (inclusive) to {@code to} (exclusive). {@code from} must
+     * be a multiple of the size of the range's largest perfect subtree.
+     */
     private Hash range(long from, long to) throws IOException {
         long length = to - from;
         int height = Long.numberOfTrailingZeros(length);
@@ -263,7 +294,7 @@ final class TreeNodes implements Closeable {
         return hash;
     }
 
-    /** The node of a full subtree, which must exist. */
+    /** Returns the node with this index at {@code height}. Its subtree must be complete. */
     private Hash node(int height, long index) throws IOException {
         int level = height / STEP;
         int up = height % STEP;
@@ -301,7 +332,9 @@ final class TreeNodes implements Closeable {
         return nodes;
     }
 
-    /** Clears the caches, because their content may be wrong. */
+    /**
+     * Clears the caches of groups and of the right edge, for example because they may hold hashes from a corrupt file.
+     */
     void forgetGroups() {
         rightEdge = null;
         leafGroups.clear();
@@ -309,15 +342,16 @@ final class TreeNodes implements Closeable {
     }
 
     /**
-     * A group above a leaf whose hash differs from the one stored in the level above.
+     * A group of 16 stored hashes whose root differs from the hash that the level above stores for it.
      *
-     * @param level the file that contains it
-     * @param number its number in the file
+     * @param level the level that contains the group
+     * @param number the group's index in that level
      */
     record NodeMismatch(TreeLevel level, long number, Hash expected, Hash found) {}
 
     /**
-     * The highest group above a leaf whose hash differs from the one stored in the level above; null if there is none.
+     * Returns the highest group on the path from {@code leaf} to the root that does not match its hash in the level
+     * above, or null if all match.
      */
     @Nullable
     NodeMismatch mismatchAbove(long leaf) throws IOException {

@@ -16,27 +16,31 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the ledger tree up to the head of the ledger, when the ledger is opened or after the tree's files could not be
- * written.
+ * Brings the ledger's Merkle tree up to the head of the ledger, when the ledger is opened or after the tree's files
+ * could not be written.
  *
  * <ol>
- *   <li>The record is compared with the ledger, and the hashes at the tree's right edge with the recorded root.
- *   <li>The blocks after the recorded point are added from their headers. Their chain must start with the recorded
- *       block and end with the head.
- *   <li>If anything does not match, the record is deleted and the whole tree is rebuilt from the ledger.
+ *   <li>The {@code STATE} file is compared with the ledger, and the hashes at the tree's right edge with the root in
+ *       that file.
+ *   <li>The blocks after the recorded point are added by hashing their headers. Their chain must start at the recorded
+ *       block and end at the head.
+ *   <li>If anything does not match, {@code STATE} is deleted and the whole tree is rebuilt from the ledger.
  * </ol>
  *
  * <p>In read-only mode nothing is written. Missing blocks are added in memory, up to a limit.
  */
 final class TreeRecovery {
-    /** Maximum number of blocks that a read-only open adds in memory, which take 34 MB. */
+    /** The maximum number of blocks that a read-only open adds to the tree in memory. Their hashes take 34 MB. */
     private static final long READ_ONLY_BLOCKS_MAX = 1 << 20;
 
-    /** Number of further blocks for which a read-only open reserves memory: 512 KB. */
+    /**
+     * The number of blocks beyond the current head for which a read-only open reserves memory. Their hashes take 512
+     * KB.
+     */
     private static final long READ_ONLY_BLOCKS_MORE = 1 << 14;
 
     /** Number of blocks between two checks for cancellation. */
-    private static final int BLOCKS_PER_LOOK = 4096;
+    private static final int BLOCKS_PER_CANCELLATION_CHECK = 4096;
 
     private final FileSystem fileSystem;
     private final Path directory;
@@ -46,15 +50,20 @@ final class TreeRecovery {
     private final TreeNodes nodes;
     private final BooleanSupplier cancelled;
     private final List<String> notes = new ArrayList<>();
-    /** Whether there were no files, because the ledger is new or was written by a version without a tree. */
+    /**
+     * Whether the tree's directory had to be created, because the ledger is new or was written by a release without a
+     * tree.
+     */
     private boolean created;
 
-    private long room;
+    private long capacity;
     private long checkedFrom = Long.MAX_VALUE;
 
     /**
-     * @param end the ledger's head, null if there is no block
-     * @param cancelled called every few thousand blocks; if it returns true, the work ends with a
+     * Prepares the recovery of a tree into {@code nodes}, which {@link #run} performs.
+     *
+     * @param end the ledger's head, or null if the ledger is empty
+     * @param cancelled polled every few thousand blocks. If it returns true, recovery throws a
      *     {@link CancellationException}
      */
     TreeRecovery(
@@ -74,27 +83,31 @@ final class TreeRecovery {
         this.cancelled = cancelled;
     }
 
-    /** Sets the height from which the chain was just checked, so that its blocks need not be hashed again. */
+    /**
+     * Sets the height from which the caller checks the hash chain itself. From there on, a block's hash may be copied
+     * from its successor instead of being computed.
+     */
     TreeRecovery checkedFrom(long height) {
         checkedFrom = height;
         return this;
     }
 
-    /** Whether the directory was missing and was created. */
+    /** Returns whether {@link #run} had to create the tree's directory. */
     boolean created() {
         return created;
     }
 
-    /** What was found and done, one sentence each. */
+    /** Returns messages about what {@link #run} found and repaired, one sentence each. */
     List<String> notes() {
         return notes;
     }
 
     /**
-     * Fills the nodes.
+     * Loads the tree from its files, or rebuilds it if they do not match the ledger, and extends it to the ledger's
+     * head.
      *
-     * @return the point up to which the files are complete and synced; genesis if they are empty or not usable
-     * @throws IOException if a file cannot be read or written, or the ledger is damaged
+     * @return the point up to which the files are complete and synced; the genesis point if they were empty or unusable
+     * @throws IOException if a file cannot be read or written, or the ledger is corrupt
      */
     LedgerPoint run() throws IOException {
         if (!readOnly && !fileSystem.exists(directory)) {
@@ -130,7 +143,10 @@ final class TreeRecovery {
         return Ledger.GENESIS;
     }
 
-    /** Returns why the record cannot belong to this ledger, or null if it may. Reads no more data. */
+    /**
+     * Returns why the {@code STATE} file cannot belong to this ledger, or null if it may. Compares only its block count
+     * and ledger id.
+     */
     private @Nullable String problem(TreeFormat.State state) throws IOException {
         LedgerPoint head = end;
         long blocks = head == null ? 0 : head.blocks();
@@ -144,10 +160,13 @@ final class TreeRecovery {
         return point.blocks() < 1 ? "it was recorded without a block" : null;
     }
 
-    /** Uses the files up to the recorded point and continues from there. Returns why they do not match, or null. */
+    /**
+     * Loads the tree up to the point in {@code state}, and extends or shortens it to the ledger's head. Returns null on
+     * success, or the reason why the files do not match.
+     */
     private @Nullable String resumeFrom(TreeFormat.State state) throws IOException {
         LedgerPoint point = state.point();
-        nodes.startAt(point.blocks(), held(point.blocks()));
+        nodes.startAt(point.blocks(), reserveCapacity(point.blocks()));
         Hash last = nodes.leaf(point.blocks() - 1);
         if (!last.equals(point.lastHash())) {
             return "its last leaf is " + last + ", expected " + point.lastHash();
@@ -158,39 +177,41 @@ final class TreeRecovery {
         }
         LedgerPoint head = end;
         if (head != null && point.blocks() > head.blocks()) {
-            return cutTo(head, point.blocks(), root);
+            return limitTo(head, point.blocks(), root);
         }
         appendFrom(point);
         return null;
     }
 
     /**
-     * Uses only the files' first part. Another process has recorded the tree since this one has looked for the end of
-     * the ledger. Returns why it does not match, or null.
+     * Limits a read-only tree to the blocks before {@code head}. The files are ahead because the writing process has
+     * persisted the tree since this process found the ledger's end. Returns null on success, or the reason why the
+     * files do not match the ledger.
      */
-    private @Nullable String cutTo(LedgerPoint head, long recorded, Hash root) throws IOException {
+    private @Nullable String limitTo(LedgerPoint head, long recorded, Hash root) throws IOException {
         long blocks = head.blocks();
         ConsistencyProof growth = new ConsistencyProof(blocks, recorded, nodes.consistencyPath(blocks, recorded));
         if (!growth.proves(nodes.root(blocks), root) || !nodes.leaf(blocks - 1).equals(head.lastHash())) {
             return "its first " + blocks + " blocks are not those of the ledger";
         }
-        nodes.startAt(blocks, held(blocks));
+        nodes.startAt(blocks, reserveCapacity(blocks));
         return null;
     }
 
     private void build(LedgerPoint from) throws IOException {
-        nodes.startAt(0, held(0));
+        nodes.startAt(0, reserveCapacity(0));
         appendFrom(from);
     }
 
     /**
-     * Size up to which the tree can grow in memory without a write. Only a read-only open reserves more than needed.
+     * Returns the number of blocks up to which a read-only tree can grow in memory without writing. Returns 0 for a
+     * writable tree or an empty ledger.
      */
     long capacity() {
-        return room;
+        return capacity;
     }
 
-    private long held(long recorded) throws IOException {
+    private long reserveCapacity(long recorded) throws IOException {
         LedgerPoint head = end;
         if (!readOnly || head == null) {
             return recorded;
@@ -200,8 +221,8 @@ final class TreeRecovery {
             throw new IOException("the ledger tree lacks " + lacking + " blocks, but a read-only open can add only "
                     + READ_ONLY_BLOCKS_MAX + "; open the database once for writing to complete it");
         }
-        room = head.blocks() + READ_ONLY_BLOCKS_MORE;
-        return room;
+        capacity = head.blocks() + READ_ONLY_BLOCKS_MORE;
+        return capacity;
     }
 
     private void appendFrom(LedgerPoint from) throws IOException {
@@ -213,14 +234,17 @@ final class TreeRecovery {
         }
     }
 
-    /** Appends the blocks between two points. The tree must end at the first. */
+    /**
+     * Appends the hashes of the blocks between {@code from} and {@code head}, and checks that the last one matches
+     * {@code head}. The tree must end at {@code from}.
+     */
     void follow(LedgerPoint from, LedgerPoint head) throws IOException {
         Hash last = from.lastHash();
-        try (BlockHeaderScanner walk = new BlockHeaderScanner(pool, from)) {
-            for (int count = 1; walk.height() < head.blocks(); count++) {
-                last = Hash.of(walk.next(walk.height() >= checkedFrom && walk.height() + 1 < head.blocks()));
+        try (BlockHeaderScanner scanner = new BlockHeaderScanner(pool, from)) {
+            for (int count = 1; scanner.height() < head.blocks(); count++) {
+                last = Hash.of(scanner.next(scanner.height() >= checkedFrom && scanner.height() + 1 < head.blocks()));
                 nodes.append(last);
-                if (count % BLOCKS_PER_LOOK == 0 && cancelled.getAsBoolean()) {
+                if (count % BLOCKS_PER_CANCELLATION_CHECK == 0 && cancelled.getAsBoolean()) {
                     throw new CancellationException("building the ledger tree was cancelled");
                 }
             }

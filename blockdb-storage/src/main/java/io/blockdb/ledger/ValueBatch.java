@@ -6,20 +6,21 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies the frames of several values from the maps of their segments together. Values of neighbouring keys lie far
- * apart, and most of the time of reading one is spent waiting for memory. A frame is checked when its value is taken.
+ * Copies several value frames from memory-mapped segments back to back, so that their CPU cache misses overlap. The
+ * values of adjacent keys are far apart in the ledger, so reading one is dominated by memory latency. Each frame is
+ * checked only when {@link #take} returns its value.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class ValueBatch {
-    /** The most values of a batch. */
+    /** The maximum number of values in one batch. */
     public static final int VALUES_MAX = 16;
 
-    /** For longer values the wait hardly counts. */
+    /** The maximum length in bytes of a batched value. For longer values, memory latency is insignificant. */
     private static final int LENGTH_MAX = 4 << 10;
 
     private final SegmentPool pool;
-    private final ValueLocation[] places = new ValueLocation[VALUES_MAX];
+    private final ValueLocation[] locations = new ValueLocation[VALUES_MAX];
     private final @Nullable MappedFile[] maps = new MappedFile[VALUES_MAX];
     private final String[] files = new String[VALUES_MAX];
     private final long[] offsets = new long[VALUES_MAX];
@@ -27,49 +28,54 @@ public final class ValueBatch {
     private final byte[][] frames = new byte[VALUES_MAX][];
     private final Segment[] segments = new Segment[VALUES_MAX];
 
-    /** Number of {@link #segments} that are acquired; 0 outside {@link #read}. */
+    /** The number of acquired segments at the start of {@link #segments}. It is 0 outside {@link #read}. */
     private int acquired;
 
     private int count;
 
-    /** The first value that was not taken or passed. */
+    /** The index of the first value in the batch that has been neither taken nor skipped. */
     private int next;
 
     ValueBatch(SegmentPool pool) {
         this.pool = pool;
     }
 
-    /** Whether a batch can read a value. A value with a salt is left out, so that no copy outlasts its erasure. */
-    public static boolean accepts(ValueLocation place) {
-        return place.saltLength() == 0 && place.valueLength() <= LENGTH_MAX;
+    /**
+     * Returns whether a value may be batched: it must be short and unsalted. Salted values are excluded so that no
+     * buffered copy outlives an erasure.
+     */
+    public static boolean accepts(ValueLocation location) {
+        return location.saltLength() == 0 && location.valueLength() <= LENGTH_MAX;
     }
 
     /**
-     * Replaces the content of the batch. Leaves out the values that no map can deliver.
+     * Replaces the batch's content with the first {@code number} values of {@code wanted}. Values that no memory map
+     * covers are omitted.
      *
-     * @param wanted places that the batch {@link #accepts}, in the order in which they will be taken
+     * @param wanted locations for which {@link #accepts} is true, in the order in which they will be taken
      */
     public void read(ValueLocation[] wanted, int number) throws IOException {
         next = 0;
         count = 0;
         try {
             for (int i = 0; i < number; i++) {
-                ValueLocation place = wanted[i];
-                int length = ValueFrameFormat.lengthMax(place.valueLength(), 0);
+                ValueLocation location = wanted[i];
+                int length = ValueFrameFormat.lengthMax(location.valueLength(), 0);
                 if (frames[i] == null || frames[i].length < length) {
                     frames[i] = new byte[length];
                 }
-                places[i] = place;
-                offsets[i] = place.offset();
+                locations[i] = location;
+                offsets[i] = location.offset();
                 lengths[i] = ValueFrameFormat.HEAD_LENGTH;
-                Segment segment = segment(place.segment());
+                Segment segment = segment(location.segment());
                 files[i] = segment.name();
-                maps[i] = segment.mapWith(place.offset(), length);
+                maps[i] = segment.mapWith(location.offset(), length);
             }
-            // The heads come first, because a compressed value is shorter than its place says.
+            // Copy the frame heads first, to learn each stored length. A compressed value is shorter than its location
+            // states.
             if (MappedFile.getAll(maps, offsets, frames, lengths, number)) {
                 for (int i = 0; i < number; i++) {
-                    int lengthMax = ValueFrameFormat.lengthMax(places[i].valueLength(), 0);
+                    int lengthMax = ValueFrameFormat.lengthMax(locations[i].valueLength(), 0);
                     int length = ValueFrameFormat.lengthAt(frames[i], 0, lengthMax);
                     lengths[i] = length < 0 ? lengthMax : length;
                 }
@@ -79,7 +85,7 @@ public final class ValueBatch {
                 MappedFile map = maps[i];
                 if (map != null
                         && (i == 0 || map != maps[i - 1])
-                        && !segment(places[i].segment()).confirms(map)) {
+                        && !segment(locations[i].segment()).confirms(map)) {
                     count = 0;
                 }
             }
@@ -100,22 +106,29 @@ public final class ValueBatch {
         return segments[acquired++];
     }
 
-    /** Whether a value was wanted at the last {@link #read}, after those that were taken since. */
-    public boolean reaches(ValueLocation place) {
-        while (next < count && (offsets[next] != place.offset() || places[next].segment() != place.segment())) {
+    /**
+     * Skips ahead to the value at {@code location}, and returns whether the rest of the batch includes it. If so,
+     * {@link #take} returns that value next.
+     */
+    public boolean reaches(ValueLocation location) {
+        while (next < count
+                && (offsets[next] != location.offset() || locations[next].segment() != location.segment())) {
             next++;
         }
         return next < count;
     }
 
-    /** Checks and returns the value that the batch {@link #reaches}; null if it was left out. */
+    /**
+     * Checks and returns the value that {@link #reaches} has just found. Returns null if no memory map covered it, so
+     * the caller must read it separately.
+     */
     public byte @Nullable [] take() throws CorruptionException {
         int i = next++;
-        ValueLocation place = places[i];
+        ValueLocation location = locations[i];
         return maps[i] == null
                 ? null
                 : ValueFrameFormat.parse(
-                                files[i], place.offset(), frames[i], 0, lengths[i], place.valueLength(), 0, false)
+                                files[i], location.offset(), frames[i], 0, lengths[i], location.valueLength(), 0, false)
                         .value();
     }
 }

@@ -21,16 +21,16 @@ import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Overwrites values and their salts in the segments with frames in the erased state. Values that look erased are
- * overwritten again, because the write of an earlier attempt may not have reached the disk.
+ * Erases values in place, by overwriting their frames and salts in the segments. Values that already look erased are
+ * overwritten again, because an earlier attempt's write may not have reached the disk.
  *
- * <p>It uses its own file handles. That is safe, because appends only write after the last frame. Concurrent readers
- * may see a mixture of old and new bytes.
+ * <p>The eraser opens its own file handles. That is safe, because appends write only after the last frame. Concurrent
+ * readers may see a mixture of old and new bytes.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class ValueEraser implements Closeable {
-    /** The blocks of values that are less than this many entries apart are read together. */
+    /** If the sequence numbers of values to be erased differ by less than this, their blocks are read in one call. */
     private static final int NEAR = 128;
 
     private final FileSystem fileSystem;
@@ -40,9 +40,12 @@ final class ValueEraser implements Closeable {
     private long segment;
     private @Nullable WritableFile file;
     private @Nullable SegmentFile layout;
-    private @Nullable Closeable packingKeptOut;
+    private @Nullable Closeable compressionExclusion;
 
-    /** As {@link Ledger#bodiesFrom}. */
+    /**
+     * Reads the block that contains {@code sequence}, and possibly further blocks up to the one that contains
+     * {@code last}, as {@link Ledger#bodiesFrom} does.
+     */
     @FunctionalInterface
     interface Blocks {
         List<LedgerBlock> from(long sequence, long last) throws IOException;
@@ -62,9 +65,10 @@ final class ValueEraser implements Closeable {
     }
 
     /**
-     * See {@link Ledger#eraseValues}. Each block is read once, and each segment synced once.
+     * Overwrites the values with these sequence numbers, reading each block once and syncing each segment once. Returns
+     * the values that could not be located, each with the reason. {@link Ledger#eraseValues} has the full contract.
      *
-     * @param head the end of the ledger
+     * @param head the end of the ledger, or null if the ledger is empty
      */
     Map<Long, CorruptionException> erase(
             SortedSet<Long> sequences, @Nullable LedgerPoint head, Blocks blocks, SegmentSyncer syncer)
@@ -91,11 +95,11 @@ final class ValueEraser implements Closeable {
                 }
                 LedgerBlock block = read.getFirst();
                 int index = (int) (sequence - block.header().firstSequence());
-                ValueLocation place = block.erasablePlace(index);
+                ValueLocation location = block.erasablePlace(index);
                 byte[] erased = block.erasedFrame(index);
-                WritableFile out = segment(place.segment(), syncer);
-                Objects.requireNonNull(layout).overwrite(out, place.offset(), erased);
-                space.add(place.segment(), erased.length);
+                WritableFile out = segment(location.segment(), syncer);
+                Objects.requireNonNull(layout).overwrite(out, location.offset(), erased);
+                space.add(location.segment(), erased.length);
             } catch (CorruptionException e) {
                 notFound.put(sequence, e);
             }
@@ -112,8 +116,8 @@ final class ValueEraser implements Closeable {
         }
         finish(syncer);
         Path path = directory.resolve(SegmentFormat.fileName(number));
-        packingKeptOut = gate.keepOut(number);
-        // What an interrupted thinning or packing has left may have the value too.
+        compressionExclusion = gate.keepOut(number);
+        // Files left by an interrupted space reclamation or compression may contain the value too.
         new SegmentReplacement(fileSystem, path).removeCopies();
         layout = SegmentFile.open(fileSystem, path);
         current = fileSystem.openForWriting(path);
@@ -134,11 +138,11 @@ final class ValueEraser implements Closeable {
     public void close() throws IOException {
         WritableFile written = file;
         SegmentFile read = layout;
-        Closeable keptOut = packingKeptOut;
+        Closeable keptOut = compressionExclusion;
         try (keptOut;
                 written;
                 read) {
-            packingKeptOut = null;
+            compressionExclusion = null;
             file = null;
             layout = null;
         }

@@ -8,8 +8,9 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * The frame of a value that is large, or salted so that it can be erased. A read of a single value needs only this
- * frame, and an erasure changes only this frame.
+ * The format of a <i>value frame</i>, which stores a value separately from its block's body because the value is large,
+ * or is salted so that it can be erased. Reading a single value needs only this frame, and an erasure changes only this
+ * frame.
  *
  * <pre>
  *   0  4  CRC32C of bytes 4 to the end of the value; 0 when erased
@@ -27,37 +28,41 @@ import java.util.Arrays;
  * <p>The frame of an erased value keeps its length, so later data does not move. The length follows from the offset of
  * the next frame ({@link FrameFormat}).
  *
- * <p>During an erasure, and after a crash during it, a frame may contain any mixture of both states. That is not damage
- * if there is an entry in {@code _erasures} and the manifest does not say that the erasure is complete. Readers that
- * know the entry do not read the frame.
+ * <p>During an erasure, and after a crash during it, a frame may contain any mixture of both states. That is not
+ * corruption if {@code _erasures} has an entry for the value and the manifest does not record the erasure as complete.
+ * Readers that have applied that entry do not read the frame.
  *
- * <p>History: version 1, BlockDB 0.1.
+ * <p>Versions: all releases from BlockDB 0.1 on write version 1.
  */
 final class ValueFrameFormat {
     static final int HEAD_LENGTH = 16;
 
-    /** Stored on disk, never renumber. */
+    /** The state byte of a frame that contains its value. Part of the file format, so it must never change. */
     static final int STATE_PRESENT = 1;
 
-    /** Stored on disk, never renumber. */
+    /** The state byte of a frame whose value is erased. Part of the file format, so it must never change. */
     static final int STATE_ERASED = 2;
 
     private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
 
     private ValueFrameFormat() {}
 
-    /** Maximum length in a segment of a value with {@code rawLength} bytes, including padding. */
+    /**
+     * Returns the maximum length in bytes of the frame for a value of {@code rawLength} uncompressed bytes, including
+     * padding.
+     */
     static int lengthMax(int rawLength, int saltLength) {
         return SegmentFormat.padded(HEAD_LENGTH + saltLength + rawLength);
     }
 
-    /** The space that {@link #encode} needs. */
+    /** Returns the buffer space in bytes that {@link #encode} needs, which allows for LZ4's worst case. */
     static int encodeBound(int rawLength, int saltLength) {
         return HEAD_LENGTH + saltLength + Lz4.bound(rawLength) + 8;
     }
 
     /**
-     * Writes a present value to {@code target} at {@code at}, where {@link #encodeBound} bytes are free.
+     * Writes a value's frame to {@code target} at {@code at}, compressing the value with LZ4 if that saves enough.
+     * {@code target} must have {@link #encodeBound} bytes of space there.
      *
      * @return the number of bytes written, including padding
      */
@@ -84,9 +89,10 @@ final class ValueFrameFormat {
     }
 
     /**
-     * Writes the erased state of a value over a frame of {@code length} bytes.
+     * Writes the frame of an erased value over the {@code length} bytes at {@code at}. Only the state and the lengths
+     * of value and salt are non-zero.
      *
-     * @param rawLength the V of its entry, which is kept
+     * @param rawLength the uncompressed length of the value, as its entry states
      */
     static void encodeErased(int rawLength, int saltLength, byte[] target, int at, int length) {
         Arrays.fill(target, at, at + length, (byte) 0);
@@ -95,15 +101,16 @@ final class ValueFrameFormat {
         target[at + 14] = (byte) saltLength;
     }
 
-    /** Whether the frame at {@code at} is in the erased state. */
+    /** Returns whether the value frame at {@code at} is marked as erased. Checks nothing else. */
     static boolean isErased(byte[] bytes, int at) {
         return bytes[at + 12] == STATE_ERASED;
     }
 
     /**
-     * Parses the frame at {@code at}, which was read from {@code offset} of the segment.
+     * Checks and decodes the value frame at {@code at}, which was read from {@code offset} of the segment. Returns
+     * {@link StoredValue#ERASED} for an erased value.
      *
-     * @param length length of the frame including padding, or the number of bytes read
+     * @param length the length of the frame including padding, or the number of bytes read
      * @param exact whether {@code length} is exactly the frame's length, so that its padding can be checked too
      */
     static StoredValue parse(
@@ -125,7 +132,7 @@ final class ValueFrameFormat {
     }
 
     /**
-     * Checks everything in a frame except that its value can be decompressed. The parameters are those of
+     * Verifies a value frame's checksum and fields, without decompressing the value. The parameters are those of
      * {@link #parse}.
      */
     static void check(
@@ -168,7 +175,10 @@ final class ValueFrameFormat {
         }
     }
 
-    /** Length of the frame at {@code at} without padding, according to its head, or -1 if that is impossible. */
+    /**
+     * Returns the unpadded length that the head of the value frame at {@code at} states, or -1 if a length field is
+     * negative or the frame exceeds {@code available} bytes.
+     */
     static int lengthAt(byte[] bytes, int at, int available) {
         if (available < HEAD_LENGTH || bytes[at + 14] < 0 || (int) INT.get(bytes, at + 4) < 0) {
             return -1;
@@ -188,7 +198,10 @@ final class ValueFrameFormat {
         checkZeros(file, offset, bytes, at, 15, exact ? length : Math.min(length, HEAD_LENGTH + saltLength));
     }
 
-    /** Checks that the bytes {@code from} to {@code to} - 1 of the frame are zero. */
+    /**
+     * Checks that the bytes from {@code from} (inclusive) to {@code to} (exclusive), relative to the frame at
+     * {@code at}, are zero.
+     */
     static void checkZeros(String file, long offset, byte[] bytes, int at, int from, int to)
             throws CorruptionException {
         for (int i = from; i < to; i++) {

@@ -7,12 +7,12 @@ import io.blockdb.proof.MerkleTree;
 import java.util.Arrays;
 
 /**
- * The fast path of a block's hash checks. It can only confirm that a block is intact. After {@code false}, the caller
- * checks with the JDK: vectorised hashing may be unavailable, or the block may be small, have erased values, or be
- * corrupt.
+ * The SIMD fast path for checking a block's hashes. It can confirm that a block is intact, but never that it is
+ * corrupt. After {@code false}, the caller must repeat the check with the JDK's SHA-256: vectorised hashing may be
+ * unavailable, or the block may be small, have erased values, or be corrupt.
  */
 final class VectorChecks {
-    // The prefixes of RFC 6962, as in MerkleTree.
+    // The domain separation prefixes of RFC 6962, as in MerkleTree.
     private static final byte LEAF = 0;
     private static final byte NODE = 1;
 
@@ -20,7 +20,7 @@ final class VectorChecks {
 
     private VectorChecks() {}
 
-    /** Whether the entries have the root in the block's header. */
+    /** Returns true if vectorised hashing confirms the Merkle root in the block's header. False is inconclusive. */
     static boolean rootMatches(LedgerBlock block) {
         try (HashBatch batch = HashBatch.vectorised(block.entryCount())) {
             return batch != null
@@ -29,7 +29,10 @@ final class VectorChecks {
         }
     }
 
-    /** As {@link #rootMatches(LedgerBlock)}, with known hashes of the entries. */
+    /**
+     * Returns true if vectorised hashing confirms that {@code leafHashes} yield the Merkle root in the block's header.
+     * False is inconclusive.
+     */
     static boolean rootMatches(LedgerBlock block, byte[] leafHashes) {
         try (HashBatch batch = HashBatch.vectorised(block.entryCount() / 2)) {
             return batch != null
@@ -68,7 +71,10 @@ final class VectorChecks {
         return Hash.of(level);
     }
 
-    /** Whether every entry is well-formed, and its value is present and has the entry's digest. */
+    /**
+     * Returns true if vectorised hashing confirms that every entry is well-formed, and that its value is present and
+     * matches its digest. False is inconclusive.
+     */
     static boolean valuesMatch(LedgerBlock block) {
         try (HashBatch batch = HashBatch.vectorised(block.entryCount())) {
             return batch != null && isSuitable(block) && valuesMatch(batch, block);
@@ -77,7 +83,10 @@ final class VectorChecks {
         }
     }
 
-    /** Asked first, so that no value is hashed in vain. */
+    /**
+     * Returns whether all values are short enough for a {@link HashBatch}, and none is erased. This is checked first,
+     * so that no hashing is wasted.
+     */
     private static boolean isSuitable(LedgerBlock block) throws CorruptionException {
         for (int i = 0; i < block.entryCount(); i++) {
             if (block.leaf(i).valueLength() + block.saltLength(i) > HashBatch.MESSAGE_MAX || block.isOverwritten(i)) {

@@ -3,24 +3,24 @@ package io.blockdb.hashing;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the SHA-256 of independent messages. A message consists of calls of {@code update}, and ends with
- * {@link #digestTo}. Its bytes are consumed at once, but its hash may arrive in the target at any time until
- * {@link #flush} returns.
+ * Computes the SHA-256 hashes of many independent messages. Supply each message with calls of {@code update}, and end
+ * it with {@link #digestTo}. The input is consumed immediately, but the hash may be written to its target at any time
+ * until {@link #flush} returns.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 public sealed interface HashBatch extends AutoCloseable permits JdkHashBatch, VectorHashBatch {
-    /** The longest message. With its padding it has 32 blocks. */
+    /** The maximum length of one message in bytes. With its padding, such a message fills 32 SHA-256 blocks. */
     int MESSAGE_MAX = 32 * 64 - 9;
 
-    /** A batch that uses the JDK. Only its hashes may be stored, served or signed. */
+    /** Returns a batch that uses the JDK's SHA-256. Only hashes from the JDK may be stored, served or signed. */
     static HashBatch jdk() {
         return new JdkHashBatch();
     }
 
     /**
-     * A vectorised batch, or null if the JDK is at least as fast for this many messages. Use it only for hashes that
-     * are compared and discarded, and repeat the check with the JDK before reporting a mismatch.
+     * Returns a SIMD batch, or null if none is free or the JDK is at least as fast for this many messages. Use it only
+     * for hashes that are compared and discarded, and repeat the check with the JDK before reporting a mismatch.
      */
     static @Nullable HashBatch vectorised(int messages) {
         return VectorHashing.acquire(messages);
@@ -34,13 +34,16 @@ public sealed interface HashBatch extends AutoCloseable permits JdkHashBatch, Ve
         return update(bytes, 0, bytes.length);
     }
 
-    /** Ends the message, and names the place for its 32 bytes. */
+    /**
+     * Ends the current message. Its 32-byte hash is written to {@code target} at {@code offset}, at the latest by the
+     * next {@link #flush}.
+     */
     void digestTo(byte[] target, int offset);
 
-    /** Writes all outstanding hashes. More messages may follow. */
+    /** Computes the hashes of all pending messages, and writes them to their targets. More messages may follow. */
     void flush();
 
-    /** Discards the outstanding messages. The batch must not be used again. */
+    /** Discards any pending messages, and releases the batch. It must not be used again. */
     @Override
     void close();
 }

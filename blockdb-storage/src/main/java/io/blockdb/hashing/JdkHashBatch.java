@@ -5,7 +5,7 @@ import io.blockdb.proof.Sha256;
 import java.security.DigestException;
 import java.security.MessageDigest;
 
-/** Hashes each message at once, with the JDK. */
+/** A {@link HashBatch} that hashes each message immediately, with the JDK's {@link MessageDigest}. */
 final class JdkHashBatch implements HashBatch {
     private final MessageDigest digest = Sha256.create();
 

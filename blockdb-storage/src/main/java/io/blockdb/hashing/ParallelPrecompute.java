@@ -6,60 +6,70 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a second core help to hash or compress a large batch. The writer goes through the operations from the front, and
- * a thread of the common pool from the back, until they meet. The writer never waits: it makes what it does not find.
+ * Uses a second core to help hash or compress the operations of a large batch. The calling thread processes them from
+ * the front, and a thread of the common fork-join pool from the back, until the two meet. The caller never waits: it
+ * computes any result that the helper has not finished.
  *
- * <p>Threading: created, used and closed by the writer.
+ * <p>Threading: one thread creates, uses and closes an instance.
  */
 public final class ParallelPrecompute<T> implements AutoCloseable {
 
-    /** The work on a smaller batch takes hardly longer than waking a thread. */
+    /**
+     * The minimum batch size in bytes for which a helper is started. Processing a smaller batch takes hardly longer
+     * than waking a thread.
+     */
     private static final int BYTES_MIN = 128 << 10;
 
     private static final boolean HAS_SECOND_CORE = Runtime.getRuntime().availableProcessors() > 1;
 
-    private final IntFunction<@Nullable T> maker;
-    private final AtomicReferenceArray<@Nullable T> made;
+    private final IntFunction<@Nullable T> compute;
+    private final AtomicReferenceArray<@Nullable T> results;
     private final ForkJoinTask<?> task = ForkJoinTask.adapt(this::run);
     private volatile boolean met;
 
-    private ParallelPrecompute(int operations, IntFunction<@Nullable T> maker) {
-        this.maker = maker;
-        this.made = new AtomicReferenceArray<>(operations);
+    private ParallelPrecompute(int operations, IntFunction<@Nullable T> compute) {
+        this.compute = compute;
+        this.results = new AtomicReferenceArray<>(operations);
     }
 
     /**
-     * Starts the help, or returns null if it would not pay.
+     * Starts the helper task. Returns null instead if the batch is too small, or the machine has only one core.
      *
-     * @param maker does the work for the operation with a number
+     * @param compute computes the result for the operation with a given index
      */
     public static <T> @Nullable ParallelPrecompute<T> start(
-            int operations, long bytes, IntFunction<@Nullable T> maker) {
+            int operations, long bytes, IntFunction<@Nullable T> compute) {
         if (bytes < BYTES_MIN || operations < 2 || !HAS_SECOND_CORE) {
             return null;
         }
-        ParallelPrecompute<T> ahead = new ParallelPrecompute<>(operations, maker);
-        ForkJoinTask<?> unused = ahead.task.fork();
-        return ahead;
+        ParallelPrecompute<T> precompute = new ParallelPrecompute<>(operations, compute);
+        ForkJoinTask<?> unused = precompute.task.fork();
+        return precompute;
     }
 
-    /** An invalid operation ends this task. The writer then meets the same exception. */
+    /**
+     * Computes results from the last operation backwards, until the calling thread is met. An exception just ends this
+     * task, because the caller gets the same one when it reaches that operation.
+     */
     private void run() {
-        for (int i = made.length() - 1; i > 0 && !met; i--) {
-            made.setRelease(i, maker.apply(i));
+        for (int i = results.length() - 1; i > 0 && !met; i--) {
+            results.setRelease(i, compute.apply(i));
         }
     }
 
-    /** What the helper has made for an operation, or null. The writer asks for them in order. */
+    /**
+     * Returns the helper's result for an operation, or null if the caller must compute it. Call this in ascending
+     * order: the first result that is found stops the helper.
+     */
     public @Nullable T made(int operation) {
-        T result = made.getAcquire(operation);
+        T result = results.getAcquire(operation);
         if (result != null && !met) {
             met = true;
         }
         return result;
     }
 
-    /** Takes the task back if the pool was too busy to begin it. */
+    /** Stops the helper, and withdraws its task from the pool if it has not started yet. */
     @Override
     public void close() {
         met = true;

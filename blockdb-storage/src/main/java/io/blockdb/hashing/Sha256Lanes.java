@@ -9,11 +9,12 @@ import java.util.Arrays;
 import java.util.stream.IntStream;
 
 /**
- * The SHA-256 compression function (FIPS 180-4, section 6.2.2) for many messages side by side. Each variable of the
- * standard is an array with one element, or lane, per message. The JIT compiler turns the loops over the lanes into
- * SIMD instructions, so this needs neither native code nor the incubating Vector API.
+ * Runs the SHA-256 compression function (FIPS 180-4, section 6.2.2) on many messages in parallel (multi-buffer
+ * hashing). Each variable of the standard is an array with one element, or <i>lane</i>, per message. The JIT compiler
+ * turns the loops over the lanes into SIMD instructions, so this needs neither native code nor the incubating Vector
+ * API.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class Sha256Lanes {
     static final int LANES = 512;
@@ -21,12 +22,15 @@ final class Sha256Lanes {
 
     private static final int ROUNDS = 64;
 
-    /** With its header, each array is a multiple of 64 bytes long, so consecutive arrays have the same alignment. */
+    /**
+     * The length of each lane array. With its object header, an array then takes a multiple of 64 bytes, so consecutive
+     * arrays have the same alignment.
+     */
     private static final int CAPACITY = LANES + 12;
 
     private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
 
-    // Sections 4.2.2 and 5.3.3 define the constants by the roots of the first primes.
+    // FIPS 180-4, sections 4.2.2 and 5.3.3, derives these constants from the cube and square roots of the first primes.
     private static final int[] ROUND_CONSTANTS =
             primes(ROUNDS).map(prime -> fraction(StrictMath.cbrt(prime))).toArray();
     private static final int[] INITIAL_HASH =
@@ -36,18 +40,24 @@ final class Sha256Lanes {
 
     private final int[][] hash = new int[8][CAPACITY];
 
-    /** The variables a to h. Instead of moving their values, each round shifts their names by one place. */
+    /**
+     * SHA-256's working variables a to h. Instead of moving their values, each round rotates which array stands for
+     * which variable.
+     */
     private final int[][] variables = new int[8][CAPACITY];
 
-    /** The last 16 words of the message schedule. */
+    /** The last 16 words of the message schedule, as a ring buffer indexed by the round number. */
     private final int[][] schedule = new int[16][CAPACITY];
 
     /**
-     * The parts of a round. JDK 17 vectorises only loops with a short body, and not reliably once they are inlined. A
-     * single call site with four targets prevents the inlining.
+     * The four loops of one SHA-256 round. JDK 17 vectorises only loops with a short body, and not reliably once they
+     * are inlined. Calling them from one megamorphic call site prevents the inlining.
      */
     private enum Step {
-        /** Computes the round's word. The first 16 rounds take theirs from the message. */
+        /**
+         * Computes the round's word of the message schedule. It is skipped in the first 16 rounds, whose words come
+         * from the message.
+         */
         SCHEDULE {
             @Override
             void run(int[][] variables, int[][] schedule, int round, int lanes) {
@@ -64,7 +74,7 @@ final class Sha256Lanes {
                 }
             }
         },
-        /** Replaces h by T1. */
+        /** Computes the standard's temporary word T1, and stores it in the working variable h. */
         T1 {
             @Override
             void run(int[][] variables, int[][] schedule, int round, int lanes) {
@@ -84,14 +94,14 @@ final class Sha256Lanes {
                 }
             }
         },
-        /** Replaces d by d + T1, which is the next round's e. */
+        /** Adds T1 to the working variable d, which becomes the next round's e. */
         NEXT_E {
             @Override
             void run(int[][] variables, int[][] schedule, int round, int lanes) {
                 add(variables[(3 - round) & 7], variables[(7 - round) & 7], lanes);
             }
         },
-        /** Replaces T1 by T1 + T2, which is the next round's a. */
+        /** Adds the standard's T2 to T1, which is stored in h and becomes the next round's a. */
         NEXT_A {
             @Override
             void run(int[][] variables, int[][] schedule, int round, int lanes) {
@@ -117,19 +127,22 @@ final class Sha256Lanes {
                 .limit(count);
     }
 
-    /** The first 32 bits after the binary point. */
+    /** Returns the first 32 bits of a number's fractional part. */
     private static int fraction(double number) {
         return (int) (long) (number * 0x1p32);
     }
 
-    /** Begins a message in each of the first lanes. */
+    /** Sets the first {@code lanes} lanes to SHA-256's initial hash value, to start a new message in each. */
     void reset(int lanes) {
         for (int j = 0; j < hash.length; j++) {
             Arrays.fill(hash[j], 0, lanes, INITIAL_HASH[j]);
         }
     }
 
-    /** Processes one block in each of the first lanes. That of lane i is at {@code starts[i] + offset}. */
+    /**
+     * Processes one 64-byte block in each of the first {@code lanes} lanes. Lane i reads its block from
+     * {@code messages} at {@code starts[i] + offset}.
+     */
     void compress(byte[] messages, int[] starts, int offset, int lanes) {
         for (int j = 0; j < schedule.length; j += 4) {
             loadFourWords(j, messages, starts, offset + Integer.BYTES * j, lanes);
@@ -167,14 +180,14 @@ final class Sha256Lanes {
         }
     }
 
-    /** Writes the hash of a lane that has processed its last block. */
+    /** Writes the 32-byte hash of a lane that has processed its last block to {@code target}. */
     void copyHash(int lane, byte[] target, int offset) {
         for (int j = 0; j < hash.length; j++) {
             INT.set(target, offset + Integer.BYTES * j, hash[j][lane]);
         }
     }
 
-    /** Clears the schedule, from which the last block of each message could be recovered. */
+    /** Zeroes the message schedule, from which the last block of each message could be recovered. */
     void wipe() {
         for (int[] words : schedule) {
             Arrays.fill(words, 0);

@@ -7,11 +7,14 @@ import java.util.Arrays;
 import java.util.function.Consumer;
 
 /**
- * Collects padded messages, and hashes them in {@link Sha256Lanes}. It takes about 240 KB, so it is reused. Messages
- * may be erasable values, so none of their bytes remains after {@link #close}.
+ * A {@link HashBatch} that buffers padded messages, and hashes them together in {@link Sha256Lanes}. An instance takes
+ * about 240 KB, so instances are pooled. Messages may be erasable values, so {@link #close} zeroes their bytes.
  */
 final class VectorHashBatch implements HashBatch {
-    /** With fewer lanes, starting the loops costs more than vectorising them saves. */
+    /**
+     * The minimum number of messages that are hashed in parallel. With fewer, starting the loops costs more than
+     * vectorising them saves.
+     */
     static final int LANES_MIN = 64;
 
     private static final int BLOCKS_MAX = blocksOf(MESSAGE_MAX);
@@ -21,19 +24,19 @@ final class VectorHashBatch implements HashBatch {
     private final Sha256Lanes lanes = new Sha256Lanes();
     private final HashBatch jdk = HashBatch.jdk();
 
-    /** The outstanding messages with their padding. All bytes from {@link #end} on are zero. */
+    /** The pending messages, concatenated with their SHA-256 padding. All bytes from {@link #end} on are zero. */
     private final byte[] padded = new byte[160 << 10];
 
     private int end;
     private int count;
 
-    // ---- For each message
+    // ---- Indexed by pending message
     private final int[] starts = new int[LANES + 1];
     private final int[] lengths = new int[LANES];
     private final byte[][] targets = new byte[LANES][];
     private final int[] offsets = new int[LANES];
 
-    // ---- For each lane
+    // ---- Indexed by SIMD lane
     private final int[] laneMessages = new int[LANES];
     private final int[] laneStarts = new int[LANES];
 
@@ -41,7 +44,10 @@ final class VectorHashBatch implements HashBatch {
         this.whenClosed = whenClosed;
     }
 
-    /** The padding is one byte 0x80, zeros, and the number of bits as eight bytes. */
+    /**
+     * Returns the number of 64-byte blocks in a padded message. The padding is one byte 0x80, zeros, and the bit count
+     * in eight bytes.
+     */
     private static int blocksOf(int length) {
         return (length + Long.BYTES) / BLOCK + 1;
     }
@@ -80,8 +86,8 @@ final class VectorHashBatch implements HashBatch {
     }
 
     /**
-     * The longest messages get the first lanes, so the lanes that still have a block are always a prefix. Those that
-     * would leave too few lanes at work go to the JDK.
+     * Hashes all pending messages. The longest get the first lanes, so the lanes with a block left are always a prefix.
+     * Messages so long that fewer than {@link #LANES_MIN} lanes would stay busy are hashed with the JDK.
      */
     @Override
     public void flush() {
@@ -105,7 +111,12 @@ final class VectorHashBatch implements HashBatch {
         clear();
     }
 
-    /** A counting sort. {@code ranks} has the rank of the next message for each number of blocks. */
+    /**
+     * Assigns messages to lanes in descending order of length with a counting sort, and hashes the {@code outliers}
+     * longest with the JDK instead.
+     *
+     * @param ranks for each number of blocks, the sorted position of the next message with that many blocks
+     */
     private void assignLanes(int[] ranks, int outliers) {
         for (int i = 0; i < count; i++) {
             int lane = ranks[blocksOf(lengths[i])]++ - outliers;

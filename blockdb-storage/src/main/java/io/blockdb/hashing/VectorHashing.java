@@ -11,22 +11,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether this process uses vectorised hashing, and pools its buffers.
+ * Decides whether this process uses vectorised (SIMD) hashing, and pools the buffers for it.
  *
- * <p>The JDK is faster on processors with SHA instructions, and wherever the JIT compiler has not vectorised the loops.
- * Java reports neither, so both implementations are timed on a sample. The trial is repeated at growing intervals,
- * because compilation changes its outcome. A process that hashes little never runs one. Only speed depends on the
- * choice.
+ * <p>The JDK's SHA-256 is faster on processors with SHA instructions, and wherever the JIT compiler has not vectorised
+ * the loops. Java reports neither, so both implementations are timed on sample data in a <i>trial</i>. The trial is
+ * repeated at growing intervals, because JIT compilation changes its outcome. A process that hashes little never runs
+ * one. The choice affects only speed.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class VectorHashing {
     private static final Logger LOG = LoggerFactory.getLogger(VectorHashing.class);
 
-    /** The number of messages before the first trial. Compiling the loops would not pay for fewer. */
+    /**
+     * The number of messages that are hashed before the two implementations are first timed. For fewer, JIT-compiling
+     * the vectorised loops would not pay off.
+     */
     private static final long FIRST_TRIAL = 1 << 17;
 
-    /** The numbers of messages between two trials. */
+    /**
+     * The minimum number of messages that are hashed between two timing trials. The interval grows up to
+     * {@link #INTERVAL_MAX}.
+     */
     private static final long INTERVAL_MIN = 1 << 16;
 
     private static final long INTERVAL_MAX = 1 << 24;
@@ -36,25 +42,28 @@ public final class VectorHashing {
     private static final int TRIAL_ROUNDS = 6;
 
     /**
-     * The part of the JDK's time that vectorised hashing must stay below. The margin allows for batches smaller than
-     * the trial's.
+     * Vectorised hashing is chosen only if it takes less than this fraction of the JDK's time. The margin allows for
+     * batches smaller than the timed one.
      */
     private static final double TIME_RATIO_MAX = 0.8;
 
     /**
-     * A busy JIT compiler drops methods that only the trials call. So where vectorised hashing is expected to win, it
-     * is used for this many messages whatever the trials say.
+     * For this many messages, vectorised hashing is used wherever the JDK's is slow, even if it loses the timing
+     * trials. A busy JIT compiler would otherwise never optimise loops that only the trials call.
      */
     private static final long WARM_UP_MESSAGES = 1 << 21;
 
-    /** With SHA instructions, the JDK needs well under this time for a message of the trial. */
+    /**
+     * The time per trial message above which the JDK's SHA-256 counts as slow. With SHA instructions, it needs far
+     * less.
+     */
     private static final long SLOW_JDK_NANOS = 350;
 
-    /** HotSpot reports this if only its quick compiler is enabled, which vectorises nothing. */
+    /** Whether HotSpot runs with only its C1 compiler, which vectorises nothing. It then reports "emulated-client". */
     private static final boolean QUICK_COMPILER_ONLY =
             System.getProperty("java.vm.info", "").contains("emulated-client");
 
-    /** Limits the buffers. Further threads use the JDK. */
+    /** Limits the number of vectorised batches in use, and so their memory. Threads that get no permit use the JDK. */
     private static final Semaphore PERMITS =
             new Semaphore(Math.min(16, 2 * Runtime.getRuntime().availableProcessors()));
 
@@ -67,7 +76,11 @@ public final class VectorHashing {
 
     private VectorHashing() {}
 
-    /** Overrides the trials, so that tests cover both implementations on any machine. Null ends the override. */
+    /**
+     * Overrides the timing trials, so that tests cover both implementations on any machine.
+     *
+     * @param vectorised true to use vectorised hashing, false to use the JDK, or null to end the override
+     */
     public static void force(@Nullable Boolean vectorised) {
         forced = vectorised;
     }
@@ -107,7 +120,10 @@ public final class VectorHashing {
         PERMITS.release();
     }
 
-    /** Compares the best rounds, because other threads and the garbage collector may interrupt any of them. */
+    /**
+     * Times both implementations, and returns whether to use vectorised hashing, which must also produce the same
+     * hashes. Compares the fastest round of each, because other threads and the garbage collector may slow any round.
+     */
     private static boolean winsTrial(HashBatch vectorised, boolean warmingUp) {
         HashBatch jdk = HashBatch.jdk();
         byte[] expected = new byte[TRIAL_MESSAGES * Hash.LENGTH];

@@ -8,10 +8,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A mapped file that is read with system calls while its {@link MapPolicy} says so.
+ * A memory-mapped file that switches to positional reads while its {@link MapPolicy} disallows maps.
  *
- * <p>The map stays, and costs nothing while it is not read. Another process may delete the file, which then cannot be
- * opened, or opened again after an interrupt. So the map takes over for good when a system call fails.
+ * <p>The map stays open, which costs nothing while it is unused. Another process may delete the file, which then cannot
+ * be opened, or reopened after an interrupt. So after any failed positional read, all further reads use the map.
  */
 final class AdaptiveFile implements MappedFile {
     private static final Logger LOG = LoggerFactory.getLogger(AdaptiveFile.class);
@@ -55,7 +55,8 @@ final class AdaptiveFile implements MappedFile {
 
     @Override
     public void get(long position, byte[] target, int offset, int length) throws IOException {
-        // A file whose mapping is deferred already reads by position, and must not take a second descriptor.
+        // Require a real map. A DeferredMappedFile without one already uses positional reads, and must not take a
+        // second descriptor.
         if (!policy.usesMaps() && !mapOnly && map.isMapped()) {
             try {
                 UnmappedFile file = unmapped;
@@ -74,7 +75,7 @@ final class AdaptiveFile implements MappedFile {
         if (file == null) {
             file = new UnmappedFile(fileSystem, path);
             try {
-                // A rebuilt index uses the same names again.
+                // Check that this is still the mapped file, because a rebuilt index reuses file names.
                 if (file.size() != map.size() || !Objects.equals(fileKey, fileSystem.fileKey(path))) {
                     throw new IOException("another file has its name now");
                 }

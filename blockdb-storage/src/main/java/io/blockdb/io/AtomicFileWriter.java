@@ -20,7 +20,11 @@ public final class AtomicFileWriter {
         write(fileSystem, directory, name, temporaryName, bytes, length, false);
     }
 
-    /** @param keepTime whether the new file gets the modification time of the old one, which must exist then */
+    /**
+     * Atomically and durably replaces a file, through a temporary file that is synced and renamed.
+     *
+     * @param keepTime whether the new file gets the modification time of the old one, which must then exist
+     */
     public static void write(
             FileSystem fileSystem,
             Path directory,
@@ -39,7 +43,10 @@ public final class AtomicFileWriter {
         install(fileSystem, temporary, directory, name);
     }
 
-    /** As {@link #write(FileSystem, Path, String, String, byte[], int)}. Only the owner can ever read the new file. */
+    /**
+     * Atomically and durably replaces a file with one that only its owner can access. The temporary file has those
+     * permissions from the moment it is created.
+     */
     public static void writePrivate(
             FileSystem fileSystem, Path directory, String name, String temporaryName, byte[] bytes) throws IOException {
         Path temporary = directory.resolve(temporaryName);

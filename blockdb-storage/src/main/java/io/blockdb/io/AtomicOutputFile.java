@@ -14,23 +14,27 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file of the user that gets its name only when it is complete and on disk. Until then it is
- * {@code NAME.NUMBER.part}, so several programs may write it at once. A device or a pipe is written directly, and a
- * symbolic link is followed.
+ * An output file for the user that gets its final name only once it is complete and synced. Until then it is called
+ * {@code NAME.NUMBER.part}, with a random number, so several programs can write the same name concurrently. A device or
+ * a pipe is written directly, and a symbolic link is followed.
  *
- * <p>It needs only the JDK. The files of a database are replaced by {@link AtomicFileWriter}.
+ * <p>This class needs only the JDK. A database's own files are replaced by {@link AtomicFileWriter}.
  */
 public final class AtomicOutputFile implements Closeable {
     private final Path target;
     private final @Nullable Path part;
     private final FileOutputStream out;
 
-    /** Starts to write a file. An existing file stays as it is until {@link #complete}. */
+    /** Opens a temporary file for the content. An existing {@code file} stays unchanged until {@link #complete}. */
     public AtomicOutputFile(Path file) throws IOException {
         this(file, false);
     }
 
-    /** @param ownerOnly whether only its owner may read and write it, where the file system has POSIX permissions */
+    /**
+     * Opens a temporary file for the content, optionally with restricted permissions.
+     *
+     * @param ownerOnly whether only the owner may read and write the new file, if the file system has POSIX permissions
+     */
     public AtomicOutputFile(Path file, boolean ownerOnly) throws IOException {
         boolean regular = Files.isRegularFile(file);
         target = regular ? file.toRealPath() : file.toAbsolutePath();
@@ -44,7 +48,7 @@ public final class AtomicOutputFile implements Closeable {
         out = new FileOutputStream((part == null ? target : part).toFile());
     }
 
-    /** Creates or replaces a file as a whole. */
+    /** Atomically creates or replaces a file. The content is synced, but the rename is not. */
     public static void write(Path file, byte[] content) throws IOException {
         try (AtomicOutputFile written = new AtomicOutputFile(file)) {
             written.out.write(content);
@@ -52,10 +56,12 @@ public final class AtomicOutputFile implements Closeable {
         }
     }
 
-    /** As {@link #write}. The new content survives a power failure when this returns. */
+    /**
+     * Atomically creates or replaces a file, and syncs its directory, so that the new content survives a power failure.
+     */
     public static void writeDurably(Path file, byte[] content) throws IOException {
         write(file, content);
-        if (!Windows.IS_HOST) { // Java cannot open a directory there.
+        if (!Windows.IS_HOST) { // Java cannot open a directory on Windows.
             try (FileChannel directory =
                     FileChannel.open(file.toRealPath().resolveSibling("."), StandardOpenOption.READ)) {
                 directory.force(true);
@@ -63,17 +69,20 @@ public final class AtomicOutputFile implements Closeable {
         }
     }
 
-    /** The stream of the content. It has no buffer. */
+    /** Returns the unbuffered stream to which the content is written. */
     public OutputStream out() {
         return out;
     }
 
-    /** Whether {@link #close} removes what was written. That is false for a device or a pipe. */
+    /** Returns whether {@link #close} can discard incomplete output. False for a device or a pipe. */
     public boolean isRemovable() {
         return part != null;
     }
 
-    /** Removes the part also if Ctrl-C ends the process, which does not call {@link #close}. */
+    /**
+     * Also deletes the temporary file when the JVM exits without calling {@link #close}, for example on Ctrl-C. Returns
+     * this object.
+     */
     public AtomicOutputFile removedOnExit() {
         if (part != null) {
             part.toFile().deleteOnExit();
@@ -81,7 +90,10 @@ public final class AtomicOutputFile implements Closeable {
         return this;
     }
 
-    /** Syncs the content, and gives the file its name. */
+    /**
+     * Syncs the content, and atomically renames the temporary file to its final name. A device or a pipe is only
+     * closed.
+     */
     public void complete() throws IOException {
         if (part == null) {
             out.close();
@@ -93,7 +105,7 @@ public final class AtomicOutputFile implements Closeable {
         Windows.retrying(() -> Files.move(written, target, StandardCopyOption.ATOMIC_MOVE));
     }
 
-    /** Removes a file that is not complete. */
+    /** Closes the stream, and deletes the temporary file unless {@link #complete} has renamed it. */
     @Override
     public void close() throws IOException {
         out.close();

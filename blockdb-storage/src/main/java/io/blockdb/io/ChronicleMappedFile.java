@@ -12,9 +12,9 @@ import net.openhft.chronicle.core.io.ReferenceOwner;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file mapped by Chronicle Bytes as one chunk. It has no size limit, and is unmapped when {@link #close} returns.
- * Chronicle does not check bounds, so this class does. A close between the check and the load of a read would crash the
- * JVM, so the owner must count its readers, as {@link MappedFile} requires.
+ * A file that Chronicle Bytes has memory-mapped as one region. It has no size limit, and is unmapped by the time
+ * {@link #close} returns. Chronicle does not check bounds, so this class does. Closing the file during a read would
+ * crash the JVM, so the owner must count its readers, as {@link MappedFile} requires.
  *
  * <p>{@code MappedBytes.singleMappedBytes} is not used, because it leaks its mapping.
  */
@@ -22,7 +22,7 @@ final class ChronicleMappedFile implements MappedFile {
     private static final boolean SWAP = ByteOrder.nativeOrder() == ByteOrder.LITTLE_ENDIAN;
 
     static {
-        // BlockDB does not include Chronicle's analytics library. This disables it in programs that do.
+        // Disable Chronicle's analytics. BlockDB does not ship that library, but an embedding application may.
         if (System.getProperty("chronicle.analytics.disable") == null) {
             System.setProperty("chronicle.analytics.disable", "true");
         }
@@ -34,7 +34,7 @@ final class ChronicleMappedFile implements MappedFile {
     private final ReferenceOwner owner;
     private final net.openhft.chronicle.bytes.MappedFile chronicle;
 
-    /** Null once closed. */
+    /** The mapped memory, or null once the file is closed. */
     private volatile @Nullable MappedBytesStore store;
 
     private ChronicleMappedFile(
@@ -54,9 +54,9 @@ final class ChronicleMappedFile implements MappedFile {
     }
 
     /**
-     * Maps {@code size} bytes.
+     * Maps the first {@code size} bytes of a file, and retries if the thread is interrupted.
      *
-     * @throws RuntimeException if Chronicle does not work in this JVM; it may also throw a LinkageError or an
+     * @throws RuntimeException if Chronicle does not work in this JVM, which may also cause a LinkageError or an
      *     AssertionError
      */
     static ChronicleMappedFile map(Path file, long size, MapBudget budget) throws IOException {
@@ -74,7 +74,7 @@ final class ChronicleMappedFile implements MappedFile {
             }
         } catch (IOException e) {
             if (Files.notExists(file)) {
-                // Another process has deleted it. Chronicle reports that like any other failure to open a file.
+                // Another process has deleted the file. Chronicle reports that like any other failure to open a file.
                 throw (IOException) new NoSuchFileException(file.toString()).initCause(e);
             }
             throw DiskFileSystem.located(file, e);

@@ -15,16 +15,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file that was opened while the {@link MapBudget} allowed no further map. It is read by position, and is mapped by
- * the first read for which the budget allows that.
+ * A file whose memory mapping is deferred, because the {@link MapBudget} was exhausted when it was opened. It uses
+ * positional reads until a read finds that the budget allows a map.
  *
- * <p>A read-only database relies on its maps to outlive the writer's deletion of their files. An open descriptor does
- * the same, unless it belongs to a {@code FileChannel}, which an interrupt closes. So this class keeps a {@link
- * RandomAccessFile}. If the budget has no descriptor left either, each read opens the file, and fails once the file is
- * deleted.
+ * <p>A read-only database relies on its maps staying readable after the writer deletes their files. An open descriptor
+ * does too, unless it belongs to a {@code FileChannel}, which an interrupt closes. So this class keeps a
+ * {@link RandomAccessFile}. If the budget has no descriptor left either, each read opens the file, and fails once the
+ * file is deleted.
  *
- * <p>Threading: as {@link MappedFile}. Until the file is mapped, its reads take turns, because they share the file
- * pointer.
+ * <p>Threading: reads are thread-safe, but none may overlap {@link #close}. Until the file is mapped, reads are
+ * serialised, because they share the file pointer.
  */
 final class DeferredMappedFile implements MappedFile {
     private static final Logger LOG = LoggerFactory.getLogger(DeferredMappedFile.class);
@@ -34,14 +34,17 @@ final class DeferredMappedFile implements MappedFile {
     private final long size;
     private final MapBudget budget;
 
-    /** Null until the file is mapped. */
+    /** The memory map, or null until the file is mapped. */
     private volatile @Nullable MappedFile map;
 
-    /** Null if the file is mapped or closed, or if the budget had no descriptor for it. */
+    /**
+     * The open file for positional reads. Null once the file is mapped or closed, and while the budget allows no
+     * further descriptor.
+     */
     @GuardedBy("this")
     private @Nullable RandomAccessFile descriptor;
 
-    /** False after a failed attempt to map the file, usually because it was deleted. */
+    /** Whether mapping may still be attempted. False after a failed attempt, usually because the file was deleted. */
     @GuardedBy("this")
     private boolean mappable = true;
 
@@ -93,7 +96,10 @@ final class DeferredMappedFile implements MappedFile {
         }
     }
 
-    /** Returns the map if there can be one now. Otherwise reads the bytes by position, and returns null. */
+    /**
+     * Returns the memory map, creating it if the budget now allows that. If there is no map, reads the bytes into
+     * {@code target} with a positional read and returns null.
+     */
     private synchronized @Nullable MappedFile mapOrRead(long position, byte[] target, int offset, int length)
             throws IOException {
         if (closed) {
@@ -115,7 +121,8 @@ final class DeferredMappedFile implements MappedFile {
         try {
             if (isStillAtPath()) {
                 MappedFile mapped = FileMapper.mapNow(path, size, budget);
-                // Another process may have replaced the file between the check and the mapping.
+                // Check again, because another process may have replaced the file between the first check and the
+                // mapping.
                 if (isStillAtPath()) {
                     map = mapped;
                     closeDescriptor();
@@ -163,13 +170,17 @@ final class DeferredMappedFile implements MappedFile {
         }
     }
 
-    /** @throws NoSuchFileException if the file was deleted, or another one has taken its name */
+    /**
+     * Opens the file for reading, and checks that the path still refers to the original file.
+     *
+     * @throws NoSuchFileException if the file was deleted, or another file has taken its name
+     */
     private RandomAccessFile open() throws IOException {
         RandomAccessFile file;
         try {
             file = new RandomAccessFile(path.toFile(), "r");
         } catch (IOException e) {
-            // RandomAccessFile reports a missing file like any other failure.
+            // RandomAccessFile reports a missing file like any other failure, so test for that case separately.
             throw Files.notExists(path) ? new NoSuchFileException(path.toString()) : DiskFileSystem.located(path, e);
         }
         if (!isStillAtPath()) {
@@ -180,8 +191,8 @@ final class DeferredMappedFile implements MappedFile {
     }
 
     /**
-     * Whether the path is known to lead to the file that was opened first. A rebuilt index uses the same names again,
-     * and the file system may reuse the inode too, so this also compares the length.
+     * Returns whether the path is known to refer to the file that was originally opened. Also compares the length,
+     * because a rebuilt index reuses file names, and the file system may reuse the inode.
      */
     private boolean isStillAtPath() {
         try {

@@ -10,30 +10,37 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The right to write to a directory.
+ * The exclusive right to write to a data directory, which enforces a single writer.
  *
- * <p>A POSIX lock is not enough, because the program around BlockDB drops it by merely reading the locked file. So
- * there are three guards:
+ * <p>A POSIX lock is not enough, because an application that embeds BlockDB drops it by merely reading the locked file.
+ * So there are three guards:
  *
  * <ol>
- * <li>The writer locks {@code LOCK}, and renews that lock with each lease.
- * <li>It keeps its {@link OwnerFile} open. A process that can see this does not ask for the lock.
- * <li>A process that gets past both replaces the owner file, and waits until the first writer's <em>lease</em> has
- *   ended. The first writer gets no new lease without its own file, and {@link #fence changes nothing} without a lease.
+ *   <li>The writer locks the file {@code LOCK}, and reacquires that lock whenever it renews its lease.
+ *   <li>The writer keeps its {@link OwnerFile} open. A process that can observe this does not attempt the lock.
+ *   <li>A process that gets past both replaces the owner file, and waits until the first writer's <em>lease</em> has
+ *       expired. The first writer cannot renew the lease without its own owner file, and is {@link #fence fenced} from
+ *       all changes without a lease.
  * </ol>
  *
  * <p>docs/internals/decisions/file-access.md has the alternatives and the limits.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class DirectoryLock implements Closeable {
     /** The name of the locked file. */
     public static final String FILE_NAME = "LOCK";
 
-    /** A renewal takes four system calls, which is more than a write that is not synced. */
+    /**
+     * The duration of a lease. The lock is not checked for every write, because a renewal takes four system calls,
+     * which costs more than an unsynced write.
+     */
     private static final long LEASE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** The lease of an earlier writer, and time for the write that it began last. */
+    /**
+     * How long a new writer waits after a takeover. It covers the previous writer's lease, and the last write that
+     * began within it.
+     */
     private static final long TAKEOVER_NANOS = 4 * LEASE_NANOS;
 
     private final FileSystem files;
@@ -43,11 +50,14 @@ public final class DirectoryLock implements Closeable {
     @GuardedBy("this")
     private FileSystem.Lock lock;
 
-    /** The {@link FileSystem#fileKey} of the file that is locked. A later file of that name has another. */
+    /**
+     * The {@link FileSystem#fileKey} of the locked file, which reveals whether {@code LOCK} has since been deleted or
+     * replaced.
+     */
     @GuardedBy("this")
     private @Nullable Object lockedFileKey;
 
-    /** In the time of {@link System#nanoTime}. It is in the past once the lock is lost. */
+    /** The {@link System#nanoTime} at which the current lease expires. It stays in the past once the lock is lost. */
     private volatile long leaseEnd = System.nanoTime();
 
     @GuardedBy("this")
@@ -65,10 +75,14 @@ public final class DirectoryLock implements Closeable {
         this.owner = owner;
     }
 
-    /** Locks an existing directory for writing. Returns null if it is in use, also by this process. */
+    /**
+     * Locks an existing directory for writing. Returns null if the directory is in use, by another process or by this
+     * one.
+     */
     public static @Nullable DirectoryLock exclusive(FileSystem files, Path directory) throws IOException {
         Path file = directory.resolve(FILE_NAME);
-        // This comes first, because a writer stops if it finds its lock taken.
+        // Check the owner file before trying the lock. If the current writer's POSIX lock was dropped, taking it would
+        // make that writer stop.
         if (OwnerFile.isInUse(files, file)) {
             return null;
         }
@@ -93,7 +107,8 @@ public final class DirectoryLock implements Closeable {
     }
 
     /**
-     * Keeps writers out of a directory, and changes nothing. Returns null if it has a writer.
+     * Takes a shared lock that keeps writers out of a directory, without modifying any file. Returns null if the
+     * directory has a writer.
      *
      * @throws IOException if locking is impossible
      */
@@ -102,7 +117,7 @@ public final class DirectoryLock implements Closeable {
         return OwnerFile.isInUse(files, file) ? null : files.lock(file, true);
     }
 
-    /** An interrupt must not shorten this wait. */
+    /** Waits uninterruptibly until a previous writer's lease has expired. Preserves the interrupt flag. */
     private static void awaitEarlierWriter() {
         boolean interrupted = false;
         long end = System.nanoTime() + TAKEOVER_NANOS;
@@ -115,16 +130,19 @@ public final class DirectoryLock implements Closeable {
         }
     }
 
-    /** A view of the files that refuses every change once this lock is lost. */
+    /**
+     * Returns a view of {@code files} that rejects every change once this lock is lost. Returns {@code files} itself on
+     * systems that cannot identify the owner file (Windows).
+     */
     public FileSystem fence(FileSystem files) {
         return owner.isIdentifiable() ? new FencedFileSystem(files, this::check) : files;
     }
 
     /**
-     * Returns only if no later writer has begun to read the directory. So such a writer sees all that was written
-     * before this call.
+     * Checks that this process still holds the lease, and renews it if necessary. A normal return means that no
+     * successor has begun to read the directory, so any successor sees everything written before this call.
      *
-     * @throws LockLostException from the first time on that there may be another writer
+     * @throws LockLostException if another writer may have taken over. All later calls then throw too
      */
     public void check() throws IOException {
         if (System.nanoTime() - leaseEnd >= 0) {
@@ -133,10 +151,10 @@ public final class DirectoryLock implements Closeable {
     }
 
     private synchronized void renew() throws IOException {
-        // The lease counts from before the look at the file, because this thread may be paused after it.
+        // Start the lease before checking the owner file, because this thread may be paused after that check.
         long now = System.nanoTime();
         if (lossReason == null && !closed && now - leaseEnd >= 0) {
-            // The lock comes first: while it is held, nobody replaces the file.
+            // Renew the lock first, because no other writer replaces the owner file while it is held.
             if (renewLock() && owner.isInPlace()) {
                 leaseEnd = now + LEASE_NANOS;
             } else {
@@ -149,7 +167,10 @@ public final class DirectoryLock implements Closeable {
         }
     }
 
-    /** Also replaces a lock file that somebody has deleted as stale. */
+    /**
+     * Reacquires the file lock, and returns whether that succeeded. If someone has deleted the lock file as stale,
+     * creates and locks a new one.
+     */
     @GuardedBy("this")
     private boolean renewLock() throws IOException {
         Path file = directory.resolve(FILE_NAME);
@@ -182,7 +203,7 @@ public final class DirectoryLock implements Closeable {
                 + " the database again, or restart the server";
     }
 
-    /** Unlocks the directory. The file of a later writer stays. Closing twice is legal. */
+    /** Unlocks the directory, and deletes the owner file unless a later writer has replaced it. Idempotent. */
     @Override
     public synchronized void close() throws IOException {
         if (!closed) {

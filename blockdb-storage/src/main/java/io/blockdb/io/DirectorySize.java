@@ -8,20 +8,20 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Set;
 
-/** The total length and the number of the files below a directory. */
+/** The total length in bytes and the number of all files in a directory tree. */
 public record DirectorySize(long bytes, long files) {
     private static final DirectorySize NOTHING = new DirectorySize(0, 0);
 
-    /** As {@link #of(FileSystem, Path, Set)}, with all entries. */
+    /** Measures a whole directory tree, ignoring files that disappear meanwhile or are inaccessible. */
     public static DirectorySize of(FileSystem fileSystem, Path directory) throws IOException {
         return of(fileSystem, directory, Set.of());
     }
 
     /**
-     * Measures a directory that may change meanwhile. What is gone, or hidden from this user, does not count. Symbolic
-     * links to directories below it are not followed, because they may lead anywhere.
+     * Measures a directory tree that may change concurrently. Files that disappear, or that this user cannot access,
+     * are not counted. Symbolic links to directories are not followed, because they may lead anywhere.
      *
-     * @param except names in the directory itself that do not count
+     * @param except the names of direct children to skip
      */
     public static DirectorySize of(FileSystem fileSystem, Path directory, Set<String> except) throws IOException {
         DirectorySize sum = NOTHING;
@@ -45,7 +45,8 @@ public record DirectorySize(long bytes, long files) {
             }
             return fileSystem.linkTarget(path) == null ? of(fileSystem, path) : NOTHING;
         } catch (FileSystemException | InvalidPathException unreadable) {
-            // It may be the operator's own file, such as one whose name the locale cannot encode.
+            // Skip an unreadable entry. It may be the operator's own file, for example one whose name the locale cannot
+            // encode.
             return NOTHING;
         }
     }

@@ -28,24 +28,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files of this machine. Paths must belong to the default file system.
+ * The {@link FileSystem} implementation for this machine's real files. Paths must belong to the default file system.
  *
  * <p>Interrupting a thread does not close a file. A {@code FileChannel} closes itself for all users when one of their
  * threads is interrupted. So writes use {@code RandomAccessFile} and syncs use {@code AsynchronousFileChannel}, which
  * stay open, and reads reopen their channel.
  *
- * <p>Measured from the page cache: a positional read takes 0.5 µs, through {@code AsynchronousFileChannel} 7 to 17 µs.
- * A write of 64 KiB takes 4.8 µs; longer ones gain nothing and take as much native memory as they have bytes. See
- * docs/internals/decisions/file-access.md for the alternatives.
+ * <p>Measured from the page cache: a positional read takes 0.5 µs, or 7 to 17 µs through
+ * {@code AsynchronousFileChannel}. A write of 64 KiB takes 4.8 µs; longer writes are no faster per byte, and take as
+ * much native memory as they have bytes. See docs/internals/decisions/file-access.md for the alternatives.
  *
- * <p>Files are mapped with Chronicle Bytes if the JVM was started with the required flags, otherwise with the JDK,
- * which unmaps at a garbage collection and not on close. {@link #usableSpace(Path, long)} starts one if space is short.
- * {@link MapBudget} bounds the number of maps.
+ * <p>Files are mapped with Chronicle Bytes if the JVM was started with the required flags. Otherwise they are mapped
+ * with the JDK, which unmaps at a garbage collection and not on close, so {@link #usableSpace(Path, long)} triggers a
+ * collection if disk space is short. {@link MapBudget} bounds the number of maps.
  *
  * <p>On Windows {@link #syncDirectory} does nothing, because Java cannot open a directory there. {@link #rename} syncs
  * the file under its new name instead.
  *
- * <p>Threading: stateless, except that locks and the budget of maps are shared by the whole process.
+ * <p>Threading: thread-safe. Instances are stateless, and the file locks and the budget of maps are shared by the whole
+ * process.
  */
 public final class DiskFileSystem implements FileSystem {
     private static final Logger LOG = LoggerFactory.getLogger(DiskFileSystem.class);
@@ -93,7 +94,7 @@ public final class DiskFileSystem implements FileSystem {
     @Override
     public void copyAccess(Path from, Path to) throws IOException {
         if (!Windows.IS_HOST) {
-            // The owner comes last, because only root can change it.
+            // Set the owner last: only root can change it, and a failure should not prevent the other changes.
             for (String name : List.of("posix:group", "posix:permissions", "posix:owner")) {
                 Object wanted = Files.getAttribute(from, name);
                 if (!wanted.equals(Files.getAttribute(to, name))) {
@@ -120,7 +121,8 @@ public final class DiskFileSystem implements FileSystem {
             try {
                 Files.setAttribute(path, "unix:mode", mode & allowed);
             } catch (FileSystemException withoutModes) {
-                // On FAT and on some network disks, the options of the mount decide.
+                // FAT and some network file systems have no per-file modes. Their mount options determine the
+                // permissions.
             }
         }
     }
@@ -164,12 +166,14 @@ public final class DiskFileSystem implements FileSystem {
     @Override
     public boolean isSameVolume(Path one, Path other) throws IOException {
         try {
-            // The number of the device takes one system call, and a file store the whole mount table.
+            // Prefer device numbers, which take one system call each. Looking up a FileStore reads the whole mount
+            // table.
             return one.getFileSystem().supportedFileAttributeViews().contains("unix")
                     ? Files.getAttribute(one, "unix:dev").equals(Files.getAttribute(other, "unix:dev"))
                     : Files.getFileStore(one).equals(Files.getFileStore(other));
         } catch (FileSystemException absentOrUnknown) {
-            // Windows names no file store for some drives that work well, such as those of subst.
+            // Assume one volume if a path is missing or has no file store. Windows reports none for some working
+            // drives, such as those created with subst.
             return true;
         }
     }
@@ -184,7 +188,8 @@ public final class DiskFileSystem implements FileSystem {
         if (parent == null || !isSameVolume(real, parent)) {
             return true;
         }
-        // A bind mount may have the device of its parent. Only the table of Linux shows it, in its fifth field.
+        // A bind mount may have the same device as its parent. Only Linux's mount table reveals it, with the mount
+        // point in the fifth field.
         Path table = Path.of("/proc/self/mountinfo");
         if (!Files.isReadable(table)) {
             return false;
@@ -210,7 +215,10 @@ public final class DiskFileSystem implements FileSystem {
         Windows.retrying(() -> Files.move(from, to));
     }
 
-    /** Unlike {@link Files#exists}, this throws if the path cannot be accessed, instead of treating it as absent. */
+    /**
+     * Returns a path's attributes, or null if it does not exist. Unlike {@link Files#exists}, throws if the path is
+     * inaccessible, instead of treating it as absent.
+     */
     private static @Nullable BasicFileAttributes attributes(Path path) throws IOException {
         try {
             return Files.readAttributes(path, BasicFileAttributes.class);
@@ -318,7 +326,8 @@ public final class DiskFileSystem implements FileSystem {
 
     @Override
     public long usableSpace(Path path) throws IOException {
-        // This needs a single statvfs call. Files.getFileStore reads the mount table each time, but reports errors.
+        // File.getUsableSpace needs a single statvfs call, but returns 0 on errors. Files.getFileStore reports errors,
+        // but reads the mount table each time.
         long bytes = path.toFile().getUsableSpace();
         if (bytes == 0) {
             bytes = Files.getFileStore(path).getUsableSpace();
@@ -326,10 +335,13 @@ public final class DiskFileSystem implements FileSystem {
         return bytes < 0 ? Long.MAX_VALUE : bytes;
     }
 
-    /** The memory of the machine or container, without the heap. */
+    /**
+     * Returns the physical memory of the machine or container minus the current Java heap, in bytes, or
+     * {@link Long#MAX_VALUE} if that is unknown.
+     */
     @Override
     public long cacheBytesMax() {
-        // A program may run on a JDK that was cut down.
+        // A minimal Java runtime may lack the module jdk.management.
         if (ModuleLayer.boot().findModule("jdk.management").isPresent()
                 && ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system) {
             return system.getTotalMemorySize() - Runtime.getRuntime().totalMemory();
@@ -343,7 +355,7 @@ public final class DiskFileSystem implements FileSystem {
         if (usable >= wanted || !JdkMappedFile.collectDeleted()) {
             return usable;
         }
-        // The JVM unmaps the files soon after the collection, on a thread of its own.
+        // Poll briefly, because the JVM unmaps the files on a separate thread shortly after the garbage collection.
         for (int i = 0; i < UNMAP_WAITS && usable < wanted; i++) {
             LockSupport.parkNanos(UNMAP_WAIT_NANOS);
             usable = usableSpace(path);
@@ -356,7 +368,10 @@ public final class DiskFileSystem implements FileSystem {
         return FileLocks.lock(file, shared);
     }
 
-    /** Adds the path to the message of a failure, which is missing if the file is already open. */
+    /**
+     * Returns an exception whose message includes {@code path}. The JDK omits the path from failures on files that are
+     * already open.
+     */
     static IOException located(Path path, IOException failure) {
         return failure instanceof FileSystemException
                 ? failure

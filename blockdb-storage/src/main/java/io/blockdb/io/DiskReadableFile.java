@@ -15,8 +15,8 @@ import java.util.Objects;
  */
 final class DiskReadableFile implements ReadableFile {
     /**
-     * Maximum length of one read. For each thread, the JDK permanently keeps a native buffer as large as the largest
-     * read.
+     * The maximum length in bytes of one read call. For each thread, the JDK permanently keeps a native buffer as large
+     * as the largest read.
      */
     private static final int MAX_TRANSFER = 64 << 10;
 
@@ -48,7 +48,8 @@ final class DiskReadableFile implements ReadableFile {
         try {
             while (done < length) {
                 FileChannel current = channel;
-                // Set again for each read, because an interrupted read may have moved the buffer before it threw.
+                // Reset the buffer's limit and position for each attempt, because an interrupted read may have advanced
+                // the position before it threw.
                 buffer.limit(offset + done + Math.min(length - done, MAX_TRANSFER))
                         .position(offset + done);
                 int count;
@@ -96,7 +97,7 @@ final class DiskReadableFile implements ReadableFile {
         }
     }
 
-    /** Replaces {@code broken}, unless another reader already has. */
+    /** Reopens the channel after an interrupt has closed {@code broken}, unless another reader already has. */
     private synchronized void reopen(FileChannel broken) throws IOException {
         if (closed) {
             throw new IOException("closed");

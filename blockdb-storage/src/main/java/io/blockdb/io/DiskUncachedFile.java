@@ -17,26 +17,29 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Positional reads that bypass the page cache: direct reads of whole file system blocks into aligned memory. A window
- * of bytes around the requested ones is kept, so that sequential reads need few disk accesses. A read before the window
- * goes to the disk again.
+ * Positional reads that bypass the page cache with direct I/O, which reads whole file system blocks into aligned
+ * memory. The data read last stays in a read-ahead buffer, the <i>window</i>, so that sequential reads need few disk
+ * accesses. A read outside the window goes to the disk again.
  *
- * <p>If the file system refuses direct reads, like most network file systems, or has no disk, the file is read
- * normally, and {@link #isDirect} returns false.
+ * <p>If the file system rejects direct I/O, as most network file systems do, or is in memory, {@link #open} falls back
+ * to normal reads, and {@link #isDirect} returns false.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class DiskUncachedFile implements UncachedFile {
     private static final int WINDOW = 1 << 20;
     private static final int FIRST_READ = 4 << 10;
     private static final int BLOCK_MAX = 64 << 10;
     private static final Set<String> IN_MEMORY = Set.of("tmpfs", "ramfs");
-    /** Maximum number of windows kept for reuse. Native memory is otherwise freed only at a garbage collection. */
+    /**
+     * The maximum number of native read buffers that are pooled for reuse. Native memory is otherwise freed only at a
+     * garbage collection.
+     */
     private static final int KEPT_MAX = 8;
 
     private static final ConcurrentLinkedQueue<ByteBuffer> KEPT = new ConcurrentLinkedQueue<>();
 
-    /** Null if this Java version has no direct reads. */
+    /** The open option for direct I/O, or null if this Java runtime has none. */
     private static final @Nullable OpenOption DIRECT = findDirect();
 
     private static volatile Map.@Nullable Entry<FileIdentity, FileStore> lastStore;
@@ -46,19 +49,25 @@ final class DiskUncachedFile implements UncachedFile {
 
     private final int block;
 
-    /** Null after {@link #dropWindow}. Then another file may be using the memory of {@link #window}. */
+    /**
+     * The native buffer of which {@link #window} is an aligned slice. Null after {@link #dropWindow} has returned it to
+     * the pool, when another file may be using it.
+     */
     private @Nullable ByteBuffer memory;
 
     private ByteBuffer window;
     private FileChannel channel;
     private boolean closed;
 
-    /** The window contains {@code windowLength} bytes of the file from this position on. */
+    /** The file position of the first of the {@link #windowLength} valid bytes in {@link #window}. */
     private long windowStart;
 
     private int windowLength;
 
-    /** The least number of bytes of the next read. It grows, because a signature often needs only a few blocks. */
+    /**
+     * The minimum length in bytes of the next disk read. It starts small and grows, because read-back verification
+     * before signing often needs only a few blocks.
+     */
     private int readAhead = FIRST_READ;
 
     private DiskUncachedFile(FileIdentity identity, int block, ByteBuffer memory, FileChannel channel) {
@@ -72,7 +81,8 @@ final class DiskUncachedFile implements UncachedFile {
 
     static UncachedFile open(Path file) throws IOException {
         if (Windows.IS_HOST) {
-            // After a direct open the JDK keeps a handle there, and the file could never be replaced again.
+            // Avoid direct I/O on Windows: the JDK leaks a handle for each direct open, so the file could never be
+            // replaced.
             return new BufferedFallback(Windows.retrying(() -> DiskReadableFile.open(file)));
         }
         FileIdentity identity = FileIdentity.of(file);
@@ -81,17 +91,17 @@ final class DiskUncachedFile implements UncachedFile {
         try {
             FileStore store = storeOf(identity);
             long size = store.getBlockSize();
-            // A file system in memory may accept direct reads, but has no disk to read from.
+            // An in-memory file system may accept direct I/O, but has no disk to read from.
             if (Long.bitCount(size) == 1 && size <= BLOCK_MAX && !IN_MEMORY.contains(store.type())) {
                 direct = new DiskUncachedFile(identity, (int) size, memory, identity.open(directly()));
                 direct.fill(0, 1);
                 return direct;
             }
         } catch (UnsupportedOperationException | IllegalArgumentException e) {
-            // The system has no direct reads.
+            // This platform does not support direct I/O. Fall back to normal reads.
         } catch (IOException e) {
-            // The file system refuses direct reads, either on opening or on the first read. If the file cannot be read
-            // at all, the normal read below reports it.
+            // The file system rejects direct I/O, either on opening or on the first read. If the file cannot be read at
+            // all, the fallback below reports that.
         }
         if (direct != null) {
             direct.close();
@@ -101,7 +111,10 @@ final class DiskUncachedFile implements UncachedFile {
         return new BufferedFallback(DiskReadableFile.open(file));
     }
 
-    /** Finding a file's store reads the table of mounts, and a reader opens the same anchor again and again. */
+    /**
+     * Returns a file's {@link FileStore}, and caches the last result. The lookup reads the mount table, and a read-only
+     * database opens {@code keys/ANCHOR} repeatedly.
+     */
     private static FileStore storeOf(FileIdentity identity) throws IOException {
         Map.Entry<FileIdentity, FileStore> known = lastStore;
         if (known == null || !known.getKey().equals(identity)) {
@@ -120,8 +133,8 @@ final class DiskUncachedFile implements UncachedFile {
     }
 
     /**
-     * Finds the option by name, because newer compilers warn about any other use of the class, and the warning cannot
-     * be suppressed.
+     * Returns {@code ExtendedOpenOption.DIRECT}, or null if it is unavailable. Uses reflection, because newer compilers
+     * emit an unsuppressible warning for any direct use of that class.
      */
     private static @Nullable OpenOption findDirect() {
         try {
@@ -180,7 +193,10 @@ final class DiskUncachedFile implements UncachedFile {
         }
     }
 
-    /** Fills the window, starting at the block that contains a position. The caller wants {@code length} bytes. */
+    /**
+     * Fills the buffer from disk, starting at the file system block that contains {@code position}. Reads at least the
+     * {@code length} requested bytes, unless the buffer or the file ends first.
+     */
     private void fill(long position, int length) throws IOException {
         if (memory == null) {
             if (!FileIdentity.of(file).equals(identity)) {
@@ -209,7 +225,7 @@ final class DiskUncachedFile implements UncachedFile {
                     reopen();
                     continue;
                 }
-                // A read that ends within a block has reached the end of the file.
+                // A direct read that ends within a file system block has reached the end of the file.
                 windowLength += Math.max(0, count);
                 if (count <= 0 || windowLength % block != 0) {
                     return;
@@ -241,7 +257,7 @@ final class DiskUncachedFile implements UncachedFile {
 
     @Override
     public long size() throws IOException {
-        // Uses the open channel, because another file may have taken the name.
+        // Get the size from the open channel and not from the path, because another file may have taken the name.
         boolean interrupted = Thread.interrupted();
         try {
             while (true) {
@@ -270,7 +286,7 @@ final class DiskUncachedFile implements UncachedFile {
         }
     }
 
-    /** A file that is read normally. */
+    /** Reads through the page cache, for file systems and platforms without usable direct I/O. */
     private static final class BufferedFallback implements UncachedFile {
         private final DiskReadableFile file;
 

@@ -11,15 +11,18 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Positional writes through a {@link RandomAccessFile}, and syncs through an {@link AsynchronousFileChannel} for the
- * same file. An interrupt closes neither. The channel's {@code force(false)} uses fdatasync if the system has it, which
- * {@code RandomAccessFile} does not offer. It avoids a commit of the file system's journal if the length has not
+ * Writes a file through a {@link RandomAccessFile}, and syncs it through an {@link AsynchronousFileChannel}. An
+ * interrupt closes neither. The channel's {@code force(false)} uses fdatasync if the system has it, which
+ * {@code RandomAccessFile} does not offer. That avoids a commit of the file system's journal if the length has not
  * changed.
  *
- * <p>Threading: see {@link WritableFile}.
+ * <p>Threading: not thread-safe, except that {@link #sync} may run concurrently with {@link #write}.
  */
 final class DiskWritableFile implements WritableFile {
-    /** Maximum length of one write. Above 8 KiB, the JDK allocates native memory of the same length for each call. */
+    /**
+     * The maximum length in bytes of one write call. Above 8 KiB, the JDK allocates native memory of the same length
+     * for each call.
+     */
     private static final int MAX_TRANSFER = 64 << 10;
 
     private static final long UNKNOWN = -1;
@@ -28,8 +31,10 @@ final class DiskWritableFile implements WritableFile {
     private final RandomAccessFile writer;
     private final AsynchronousFileChannel syncer;
 
-    /** Current position of the writer, which avoids most seeks. */
-    private long at;
+    /**
+     * The current file pointer of {@link #writer}, or {@link #UNKNOWN}. Tracking it avoids a seek before most writes.
+     */
+    private long filePointer;
 
     private DiskWritableFile(Path file, RandomAccessFile writer, AsynchronousFileChannel syncer) {
         this.file = file;
@@ -73,14 +78,14 @@ final class DiskWritableFile implements WritableFile {
             throw new IndexOutOfBoundsException(file + ": position " + position);
         }
         try {
-            if (position != at) {
+            if (position != filePointer) {
                 writer.seek(position);
             }
-            at = UNKNOWN;
+            filePointer = UNKNOWN;
             for (int done = 0; done < length; done += MAX_TRANSFER) {
                 writer.write(source, offset + done, Math.min(length - done, MAX_TRANSFER));
             }
-            at = position + length;
+            filePointer = position + length;
         } catch (IOException e) {
             throw DiskFileSystem.located(file, e);
         }
@@ -92,7 +97,7 @@ final class DiskWritableFile implements WritableFile {
             if (size < 0 || size > writer.length()) {
                 throw new IllegalArgumentException(file + ": cannot be cut to " + size + " of " + writer.length());
             }
-            at = UNKNOWN;
+            filePointer = UNKNOWN;
             writer.setLength(size);
         } catch (IOException e) {
             throw DiskFileSystem.located(file, e);
@@ -121,7 +126,7 @@ final class DiskWritableFile implements WritableFile {
     public void close() throws IOException {
         try (syncer;
                 writer) {
-            at = UNKNOWN;
+            filePointer = UNKNOWN;
         } catch (IOException e) {
             throw DiskFileSystem.located(file, e);
         }

@@ -7,34 +7,40 @@ import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that the engine needs from outside. No other code of the engine reads a clock, uses random numbers or
- * accesses a file.
+ * The storage engine's external dependencies, which tests can replace. No other code of the engine reads a clock, uses
+ * random numbers or accesses a file.
  *
  * @param fileSystem access to files
  * @param clock the current time
- * @param randomness source of ids, nonces and salts
+ * @param randomness the source of ids, nonces and salts
  */
 public record Environment(FileSystem fileSystem, Clock clock, Randomness randomness) {
     /**
-     * The environment of this machine: its files, its clock, and random numbers from {@link SecureRandom}. If the clock
-     * jumps by more than 10 seconds, the new time is used only after 10 minutes, during which it can be corrected
-     * (docs/operate/clocks.md).
+     * Returns the real environment: this machine's files and clock, and random numbers from {@link SecureRandom}. If
+     * the system clock jumps by more than 10 seconds, the new time is adopted only after 10 minutes, during which it
+     * can be corrected (docs/operate/clocks.md).
      */
     public static Environment system() {
         return new Environment(new DiskFileSystem(), ProcessClock.SYSTEM, bytes -> Secure.RANDOM.nextBytes(bytes));
     }
 
-    /** The first use initializes it, so a command that only reads does not wait for the JDK's security providers. */
+    /**
+     * A lazy holder for the {@link SecureRandom}, so that a command that only reads does not wait for the JDK's
+     * security providers to load.
+     */
     private static final class Secure {
         static final SecureRandom RANDOM = new SecureRandom();
     }
 
-    /** A copy with other files. */
+    /** Returns a copy of this environment with another file system. */
     public Environment withFileSystem(FileSystem files) {
         return new Environment(files, clock, randomness);
     }
 
-    /** A copy with another source of the current time. It measures elapsed time as before. */
+    /**
+     * Returns a copy of this environment that takes wall-clock time from {@code calendar}. Elapsed time still comes
+     * from the original clock.
+     */
     public Environment withCalendar(InstantSource calendar) {
         Clock replaced = new Clock() {
             @Override
@@ -50,39 +56,45 @@ public record Environment(FileSystem fileSystem, Clock clock, Randomness randomn
         return new Environment(fileSystem, replaced, randomness);
     }
 
-    /** The time. Implementations are thread-safe. */
+    /** The source of wall-clock time and of elapsed time. Implementations are thread-safe. */
     @FunctionalInterface
     public interface Clock {
-        /** The current time in microseconds since the Unix epoch. It may jump in both directions. */
+        /** Returns the wall-clock time in microseconds since the Unix epoch. It may jump in both directions. */
         long micros();
 
-        /** The current time. */
+        /** Returns the wall-clock time as an {@link Instant}. */
         default Instant instant() {
             return Instant.EPOCH.plus(micros(), ChronoUnit.MICROS);
         }
 
         /**
-         * How far the machine's clock is ahead of this one, in microseconds. 0 unless it has jumped and this clock
-         * ignores the jump.
+         * Returns how many microseconds the system clock is ahead of this clock, or a negative number if it is behind.
+         * The result is 0 unless this clock is ignoring a jump of the system clock.
          */
         default long jumpMicros() {
             return 0;
         }
 
-        /** Stops ignoring the jump, because another machine has confirmed the new time. */
+        /** Adopts the system clock's new time after a jump, because another machine has confirmed that time. */
         default void acceptJump() {}
 
-        /** Why this time may be wrong, so that no value should be erased for its age; null if there is no reason. */
+        /**
+         * Returns why this clock's time may be wrong, or null if there is no such reason. While there is one, retention
+         * must not erase values because of their age.
+         */
         default @Nullable String doubt() {
             return null;
         }
 
-        /** For measuring elapsed time, like {@link System#nanoTime}. */
+        /** Returns a reading in nanoseconds for measuring elapsed time, like {@link System#nanoTime}. */
         default long nanos() {
             return micros() * 1_000;
         }
 
-        /** A clock that starts with the current time and never jumps, for operations that take a while. */
+        /**
+         * Returns a time source that starts at the current time and then advances with {@link #nanos}, so that clock
+         * jumps do not affect a long operation.
+         */
         default InstantSource steady() {
             Instant begin = instant();
             long begun = nanos();
@@ -90,7 +102,7 @@ public record Environment(FileSystem fileSystem, Clock clock, Randomness randomn
         }
     }
 
-    /** Unpredictable bytes. Implementations are thread-safe. */
+    /** A source of unpredictable random bytes. Implementations are thread-safe. */
     @FunctionalInterface
     public interface Randomness {
         /** Fills the whole array with random bytes. */

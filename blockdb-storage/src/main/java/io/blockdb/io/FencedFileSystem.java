@@ -6,14 +6,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Files that can be changed only during a lease. A writer that has lost its {@link DirectoryLock} thus stops
- * everywhere: in the ledger, in its background work, and when it closes. Reads go on.
+ * A {@link FileSystem} wrapper that checks the writer's lease before every change (fencing). A writer that has lost its
+ * {@link DirectoryLock} therefore stops modifying files everywhere: in the ledger, in background tasks, and during
+ * shutdown. Reads still work.
  */
 final class FencedFileSystem implements FileSystem {
     private final FileSystem files;
     private final Lease lease;
 
-    /** See {@link DirectoryLock#check}. */
+    /**
+     * Checks that this process may still write, and throws {@link LockLostException} otherwise.
+     * {@link DirectoryLock#check} implements it.
+     */
     @FunctionalInterface
     interface Lease {
         void check() throws IOException;
@@ -45,7 +49,10 @@ final class FencedFileSystem implements FileSystem {
             checkAfterChange();
         }
 
-        /** The process may have been paused after the first check. Then the next writer has not seen the change. */
+        /**
+         * Checks the lease again after a write or truncation. If the process was paused after the first check, a new
+         * writer may have taken over without seeing the change.
+         */
         private void checkAfterChange() throws IOException {
             try {
                 lease.check();
@@ -71,7 +78,7 @@ final class FencedFileSystem implements FileSystem {
         }
     }
 
-    // ---- Changes
+    // ---- Operations that modify files, and so check the lease
 
     @Override
     public WritableFile create(Path file) throws IOException {
@@ -139,7 +146,7 @@ final class FencedFileSystem implements FileSystem {
         files.delete(file);
     }
 
-    // ---- What needs no lease
+    // ---- Operations that need no lease
 
     @Override
     public ReadableFile openForReading(Path file) throws IOException {

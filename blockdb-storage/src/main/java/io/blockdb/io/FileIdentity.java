@@ -11,12 +11,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A regular file with the key that distinguishes it from another file that later takes its name.
+ * A regular file's path and its file key (the device and inode on Unix), which distinguishes it from a later file with
+ * the same name.
  *
- * @param key null if the system has no such key
+ * @param key the file key, or null if the system has none
  */
 record FileIdentity(Path file, @Nullable Object key) {
-    /** The file that has this name now. */
+    /** Returns the identity of the regular file that currently has this path. */
     static FileIdentity of(Path file) throws IOException {
         BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
         if (!attributes.isRegularFile()) {
@@ -25,7 +26,10 @@ record FileIdentity(Path file, @Nullable Object key) {
         return new FileIdentity(file, attributes.fileKey());
     }
 
-    /** Opens the file, or opens it again after an interrupt. Throws if another file has taken its name. */
+    /**
+     * Opens a channel to this file, initially or after an interrupt has closed the previous one. Throws if another file
+     * has taken its name.
+     */
     FileChannel open(OpenOption... options) throws IOException {
         FileChannel fresh = FileChannel.open(file, options);
         boolean same = false;

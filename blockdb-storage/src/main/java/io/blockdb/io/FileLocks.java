@@ -20,14 +20,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file locks that this process holds. POSIX releases all locks of a process on a file as soon as it closes any
- * descriptor of that file. So a locked file is never opened again: a second request for a lock is answered from a
- * table. Other code of the process may still open it, so an exclusive lock can be renewed.
+ * The table of the file locks that this process holds. POSIX releases all of a process's locks on a file as soon as the
+ * process closes any descriptor of that file. So a locked file is never opened again: further lock requests are decided
+ * from this table. Other code in the process may still open and close the file, so an exclusive lock can be renewed.
  *
- * <p>Threading: any thread; calls are serialised.
+ * <p>Threading: thread-safe; calls are serialised.
  */
 final class FileLocks {
-    /** The locks by identity of the file, so that a second name of the same file is recognised. */
+    /** The held locks, keyed by file key or real path, so that a second name for the same file is recognised. */
     @GuardedBy("FileLocks.class")
     private static final Map<Object, HeldLock> HELD = new HashMap<>();
 
@@ -40,7 +40,10 @@ final class FileLocks {
 
     private FileLocks() {}
 
-    /** See {@link FileSystem#lock}. */
+    /**
+     * Tries to take a shared or exclusive lock without blocking. Returns null if this or another process holds a
+     * conflicting lock. Implements {@link FileSystem#lock}.
+     */
     static synchronized FileSystem.@Nullable Lock lock(Path file, boolean shared) throws IOException {
         Object key = key(file);
         HeldLock held = key == null ? null : HELD.get(key);
@@ -56,7 +59,10 @@ final class FileLocks {
         return new Handle(held);
     }
 
-    /** Returns the identity of a file without opening it; null if the file does not exist. */
+    /**
+     * Returns a file's key, or its real path on systems without keys, without opening the file. Returns null if the
+     * file does not exist.
+     */
     private static @Nullable Object key(Path file) throws IOException {
         try {
             Object key = Files.readAttributes(file, BasicFileAttributes.class).fileKey();
@@ -73,7 +79,8 @@ final class FileLocks {
                 shared ? Set.of(StandardOpenOption.READ) : Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE));
         boolean keep = false;
         try {
-            // On Windows nobody else can read locked bytes, so a copy of the directory would fail at this file.
+            // On Windows, lock only one byte far beyond the end. Locked bytes are unreadable to others there, so
+            // copying the directory would otherwise fail at this file.
             long from = Windows.IS_HOST ? Long.MAX_VALUE - 1 : 0;
             FileLock lock = channel.tryLock(from, Long.MAX_VALUE - from, shared);
             Object key = lock == null ? null : key(file);
@@ -112,7 +119,10 @@ final class FileLocks {
         }
     }
 
-    /** One lock of the operating system, with the number of owners in this process. The class guards that number. */
+    /**
+     * One operating system lock, with a count of its owners in this process. The monitor of {@link FileLocks} guards
+     * that count.
+     */
     private static final class HeldLock {
         private final Path file;
         private final Object key;
@@ -121,8 +131,9 @@ final class FileLocks {
         private int owners;
 
         /**
-         * The first two bytes, if the lock can be renewed. Java takes no range that it believes to hold, so a renewal
-         * must release it first. The other byte stays locked meanwhile.
+         * The separate locks on the file's first two bytes, oldest first, or none if this lock is not renewable. Java
+         * refuses to lock a range that it believes it holds, so a renewal must release one byte first. The other byte
+         * stays locked meanwhile.
          */
         private final Queue<FileLock> bytes = new ArrayDeque<>();
 
@@ -134,15 +145,19 @@ final class FileLocks {
         }
 
         /**
-         * Exchanges the lock of the whole file for those of two bytes. Everybody first asks for the whole file, and so
-         * does not get the byte that is being renewed. Returns false if another process was faster.
+         * Replaces the lock on the whole file by locks on its first two bytes, which can be renewed alternately. Every
+         * process first requests the whole file, and so cannot take the byte that is being renewed. Returns false if
+         * another process locked the file in between.
          */
         boolean split(FileLock whole) throws IOException {
             whole.release();
             return lockByte(0) && lockByte(1);
         }
 
-        /** Renews the two bytes in turns. */
+        /**
+         * Releases and reacquires the older of the two byte locks. Returns false if another process has taken that
+         * byte.
+         */
         boolean renew() throws IOException {
             FileLock older = bytes.peek();
             if (older == null) {
@@ -162,7 +177,7 @@ final class FileLocks {
         }
     }
 
-    /** The lock as seen by one owner. */
+    /** One owner's reference to a {@link HeldLock}. Closing the last handle releases the operating system's lock. */
     private static final class Handle implements FileSystem.Lock {
         private final HeldLock held;
         private boolean closed;

@@ -8,17 +8,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Chooses how files are mapped: with Chronicle Bytes, which unmaps on close, if this JVM allows it, otherwise with the
- * JDK.
+ * Chooses how files are memory-mapped: with Chronicle Bytes, which unmaps on close, if this JVM allows it, and
+ * otherwise with the JDK.
  *
- * <p>Chronicle needs access to two packages of the JDK. This class asks the module system for it, because a failed
- * attempt would log errors and stack traces. Other obstacles (a JVM without Unsafe, a missing jar) show up at the first
- * file.
+ * <p>Chronicle needs reflective access to two packages of the JDK. This class checks that in advance with the module
+ * system, because a failed attempt would log errors and stack traces. Other problems, such as a JVM without Unsafe or a
+ * missing jar, are detected when the first file is mapped.
  *
- * <p>The system property {@code blockdb.chronicle=false} chooses the JDK. That suits a process that reads a few keys
- * and ends, because Chronicle takes long to start.
+ * <p>The system property {@code blockdb.chronicle=false} selects the JDK. That suits a process that reads a few keys
+ * and exits, because Chronicle is slow to start.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class FileMapper {
     private static final Logger LOG = LoggerFactory.getLogger(DiskFileSystem.class);
@@ -31,12 +31,15 @@ final class FileMapper {
     private static volatile boolean chronicle =
             !"false".equals(System.getProperty("blockdb.chronicle")) && isOpenToChronicle();
 
-    /** Always 0, but the compiler cannot know that. */
+    /**
+     * Always 0. It is volatile so that the JIT compiler cannot optimise away the allocation in
+     * {@link #throwPendingFault}.
+     */
     private static volatile int zero;
 
     private FileMapper() {}
 
-    /** Maps a file, or defers that while the budget allows no further map. */
+    /** Maps a non-empty file. If the budget allows no further map, returns a {@link DeferredMappedFile} instead. */
     static MappedFile map(Path file, MapBudget budget) throws IOException {
         long size = Files.size(file);
         if (size == 0) {
@@ -51,7 +54,8 @@ final class FileMapper {
             try {
                 return ChronicleMappedFile.map(file, size, budget);
             } catch (RuntimeException | LinkageError | AssertionError e) {
-                // If the JDK can map this file, the problem is Chronicle. Otherwise this throws.
+                // Retry with the JDK. If that works, Chronicle is at fault and is disabled. Otherwise the JDK's
+                // exception propagates.
                 MappedFile mapped = JdkMappedFile.map(file, size, budget);
                 disableChronicle(e.toString());
                 return mapped;
@@ -60,7 +64,10 @@ final class FileMapper {
         return JdkMappedFile.map(file, size, budget);
     }
 
-    /** Whether files are mapped by Chronicle Bytes, as far as is known. */
+    /**
+     * Returns whether files are mapped with Chronicle Bytes. This may still turn false if Chronicle fails to map a
+     * file.
+     */
     static boolean isChronicle() {
         return chronicle;
     }
@@ -88,12 +95,13 @@ final class FileMapper {
     }
 
     /**
-     * Must be called after every read of mapped memory. If a page was missing, this throws the {@link InternalError}.
+     * Throws the pending {@link InternalError} if a preceding read of mapped memory hit an unreadable page (SIGBUS).
+     * Must be called after every such read.
      *
-     * <p>Without this, the JVM only records the fault of a load in compiled code, and throws later, at the thread's
-     * next call into the VM. Until then readers continue with invalid data, and if the error interrupts locking code,
-     * the lock is never released (seen with Java 17 in Chronicle's close). Allocating an array of arrays whose lengths
-     * the compiler does not know always calls into the VM, and takes about 40 ns. Safepoint polls, native methods and
+     * <p>Otherwise the JVM only records a fault in compiled code, and throws later, at the thread's next call into the
+     * VM. Until then the reader continues with invalid data, and if the error interrupts locking code, the lock is
+     * never released (seen with Java 17 in Chronicle's close). Allocating a two-dimensional array whose lengths the
+     * compiler cannot predict always calls into the VM, and takes about 40 ns. Safepoint polls, native methods and
      * large allocations do not help.
      */
     static void throwPendingFault() {
@@ -103,13 +111,13 @@ final class FileMapper {
         }
     }
 
-    /** The name of a mapped file in messages. */
+    /** Returns the file name without its directory, for messages about a mapped file. */
     static String name(Path file) {
         Path name = file.getFileName();
         return name == null ? file.toString() : name.toString();
     }
 
-    /** The exception for a mapped page that cannot be read. */
+    /** Creates the exception for a mapped page that cannot be read, with the file's expected and current length. */
     static CorruptionException unreadable(Path file, long size, long offset, long length, InternalError error) {
         return new CorruptionException(
                 name(file),

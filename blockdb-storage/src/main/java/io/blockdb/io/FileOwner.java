@@ -7,7 +7,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
 
-/** Explains "permission denied" by its most common cause: the file belongs to another user. */
+/** Adds a hint to "permission denied" errors about their most common cause: the file belongs to another user. */
 public final class FileOwner {
     /** The name that Java gives a user without an account, as is common in containers. */
     private static final String UNNAMED = "?";
@@ -15,7 +15,8 @@ public final class FileOwner {
     private FileOwner() {}
 
     /**
-     * Returns text to append to the message of a failure. It is empty unless access to another user's file was denied.
+     * Returns a note that names the file's owner, to be appended to a failure's message. Returns an empty string unless
+     * access to another user's file was denied.
      */
     public static String note(Throwable failure) {
         return failure instanceof AccessDeniedException denied && denied.getFile() != null
@@ -23,7 +24,10 @@ public final class FileOwner {
                 : "";
     }
 
-    /** If the file is missing or hidden from this process, the nearest directory above it counts. */
+    /**
+     * Returns a note that names the owner of file {@code name}, or an empty string if that is {@code user} or unknown.
+     * If the file is missing or inaccessible, reports on its nearest visible ancestor directory.
+     */
     static String note(String name, String user) {
         try {
             Path file = Path.of(name).toAbsolutePath();

@@ -11,17 +11,17 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file mapped by the JDK, in parts because a buffer is limited to 2 GiB. {@link #close} drops the buffers, and the
- * garbage collector unmaps them later. Until then they count in the {@link MapBudget}, and a deleted file uses disk
- * space. {@link #collectDeleted} starts a garbage collection if there are such files. A read that runs during the close
- * still succeeds.
+ * A file that the JDK has memory-mapped, as several buffers because each is limited to 2 GiB. {@link #close} only drops
+ * the buffers, and the garbage collector unmaps them later. Until then they count against the {@link MapBudget}, and a
+ * deleted file still occupies disk space, which {@link #collectDeleted} can free. A read that overlaps the close still
+ * succeeds.
  */
 final class JdkMappedFile implements MappedFile {
     private static final int PART_BITS = 30;
 
     /**
-     * Whether a map was closed since {@link #collectDeleted} last collected. Otherwise a collection would unmap
-     * nothing.
+     * Whether any mapped file has been closed since {@link #collectDeleted} last triggered a garbage collection. If
+     * not, another collection would unmap nothing.
      */
     private static volatile boolean anyClosed;
 
@@ -32,7 +32,10 @@ final class JdkMappedFile implements MappedFile {
     private final long size;
     private final int partBits;
 
-    /** Null once closed. */
+    /**
+     * The mapped buffers, each covering 2^{@link #partBits} bytes of the file except the last. Null once the file is
+     * closed.
+     */
     private volatile MappedByteBuffer @Nullable [] parts;
 
     private JdkMappedFile(Path file, long size, int partBits, MappedByteBuffer[] parts) {
@@ -46,7 +49,10 @@ final class JdkMappedFile implements MappedFile {
         return map(file, size, PART_BITS, budget);
     }
 
-    /** Like {@link #map(Path, long, MapBudget)}, with parts of 2^{@code partBits} bytes, which is at least a page. */
+    /**
+     * Maps the first {@code size} bytes of a file as buffers of 2^{@code partBits} bytes, which must be at least a
+     * page. Retries if the thread is interrupted.
+     */
     static JdkMappedFile map(Path file, long size, int partBits, MapBudget budget) throws IOException {
         boolean interrupted = Thread.interrupted();
         try {
@@ -162,8 +168,8 @@ final class JdkMappedFile implements MappedFile {
     public void close() {
         parts = null;
         anyClosed = true;
-        // A collection may have come between the deletion and this close. A file that is gone has the length 0, and
-        // the replacement of a segment is always shorter.
+        // If the file was deleted or replaced, record that again, because a garbage collection since then has cleared
+        // the flag without unmapping it. A deleted file has length 0, and a segment's replacement is always shorter.
         if (file.toFile().length() < size) {
             fileDeleted();
         }
@@ -174,7 +180,10 @@ final class JdkMappedFile implements MappedFile {
         DELETED.setRelease(true);
     }
 
-    /** Starts a garbage collection if deleted files may still be mapped. Returns whether it did. */
+    /**
+     * Triggers a garbage collection if closed maps may still be holding the disk space of deleted files. Returns
+     * whether it did.
+     */
     static boolean collectDeleted() {
         if (!anyClosed || !DELETED.compareAndSet(true, false)) {
             return false;

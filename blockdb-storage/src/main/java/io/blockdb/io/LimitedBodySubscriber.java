@@ -10,14 +10,17 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the answer of another server. It gives null as soon as the answer is too long, and reads no further. */
+/**
+ * Collects an HTTP response body up to a size limit. As soon as the limit is exceeded, it cancels the transfer and
+ * yields null.
+ */
 public final class LimitedBodySubscriber implements HttpResponse.BodySubscriber<byte @Nullable []> {
     private final CompletableFuture<byte @Nullable []> result = new CompletableFuture<>();
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     private final int limit;
     private Flow.@Nullable Subscription subscription;
 
-    /** Takes at most this many bytes. */
+    /** Creates a subscriber that accepts a body of at most {@code limit} bytes. */
     public LimitedBodySubscriber(int limit) {
         this.limit = limit;
     }

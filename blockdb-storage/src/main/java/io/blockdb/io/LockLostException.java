@@ -2,7 +2,10 @@ package io.blockdb.io;
 
 import java.io.IOException;
 
-/** Another process may have written to a directory that this one had locked. Trying again does not help. */
+/**
+ * Thrown when this process has lost its lock on a data directory, so another process may have written there. Retrying
+ * does not help.
+ */
 public final class LockLostException extends IOException {
     LockLostException(String message) {
         super(message);

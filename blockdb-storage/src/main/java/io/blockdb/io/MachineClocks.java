@@ -6,18 +6,25 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 
-/** The clocks of a machine that {@link ProcessClock} compares. Implementations are thread-safe. */
+/**
+ * The operating system's wall clock, monotonic clock and suspend time, which {@link ProcessClock} compares to detect
+ * clock jumps. Implementations are thread-safe.
+ */
 interface MachineClocks {
-    /** The time in microseconds since the Unix epoch. It jumps when somebody sets the clock. */
+    /** Returns the wall-clock time in microseconds since the Unix epoch. It jumps when the clock is set. */
     long wallMicros();
 
-    /** Like {@link System#nanoTime}: never jumps, but may stop while the machine sleeps. */
+    /**
+     * Returns the monotonic time in nanoseconds, like {@link System#nanoTime}. It never jumps, but may stop while the
+     * machine is suspended.
+     */
     long nanoTime();
 
     /**
-     * How long the machine has slept, in nanoseconds. Only the difference between two results is meaningful.
+     * Returns how long the machine has been suspended, in nanoseconds. Only the difference between two results is
+     * meaningful.
      *
-     * @throws IOException if the system does not report it
+     * @throws IOException if the system does not report the suspend time
      */
     long sleptNanos() throws IOException;
 
@@ -39,7 +46,10 @@ interface MachineClocks {
             return System.nanoTime();
         }
 
-        /** On Linux the uptime advances while the machine sleeps, but {@link System#nanoTime} does not. */
+        /**
+         * Subtracts {@link System#nanoTime} from Linux's uptime. Only the uptime advances while the machine is
+         * suspended.
+         */
         @Override
         public long sleptNanos() throws IOException {
             String text = Files.readString(UPTIME, StandardCharsets.US_ASCII);

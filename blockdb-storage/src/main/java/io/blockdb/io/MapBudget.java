@@ -14,21 +14,24 @@ import java.util.function.LongSupplier;
 import org.slf4j.LoggerFactory;
 
 /**
- * Bounds the memory maps of all databases in a process, and the file descriptors that {@link DeferredMappedFile}s keep
- * open in place of maps. Linux allows a process 65,530 maps by default. The JVM needs maps for its heap and thread
- * stacks too, and crashes if it cannot get one.
+ * Limits the number of memory maps of all databases in a process, and of the file descriptors that
+ * {@link DeferredMappedFile}s keep open instead of maps. Linux allows a process 65,530 maps by default. The JVM also
+ * needs maps for its heap and thread stacks, and crashes if it cannot get one.
  *
- * <p>A map counts until it is unmapped. Chronicle Bytes does that when the file is closed. The JDK does it only after
- * the garbage collector has found the buffer unreachable, which a phantom reference reports. This class never unmaps
- * anything, and never starts a collection.
+ * <p>A map counts until it is unmapped. Chronicle Bytes unmaps when the file is closed. The JDK does so only after the
+ * garbage collector has found the buffer unreachable, which a phantom reference reports. This class never unmaps
+ * anything, and never triggers a collection.
  *
- * <p>Threading: any thread. Checking and counting are separate steps, so each thread can exceed the bound by one file.
+ * <p>Threading: thread-safe. Checking and counting are separate steps, so each thread can exceed the limit by one file.
  */
 final class MapBudget {
-    /** About a quarter of Linux's default {@code vm.max_map_count}. */
+    /** The maximum number of memory maps in a process: about a quarter of Linux's default {@code vm.max_map_count}. */
     static final int MAPS_MAX = 16_000;
 
-    /** The process's budget. It asks for the descriptor limit only once the maps have run out. */
+    /**
+     * The budget that the whole process shares. It allows a quarter of {@code ulimit -n} for descriptors, and looks
+     * that limit up only once the maps are exhausted.
+     */
     static final MapBudget PROCESS = new MapBudget(MAPS_MAX, () -> DescriptorLimit.OF_PROCESS / 4);
 
     private final int mapsMax;
@@ -46,7 +49,9 @@ final class MapBudget {
         this.descriptorsMax = descriptorsMax;
     }
 
-    /** Whether another file may be mapped now. */
+    /**
+     * Returns whether another file may be mapped now, after deducting the maps that the garbage collector has released.
+     */
     boolean allowsMap() {
         for (Reference<?> reference; (reference = collected.poll()) != null; ) {
             uncollected.remove(reference);
@@ -69,7 +74,7 @@ final class MapBudget {
         return false;
     }
 
-    /** Counts a map until {@link #unmapped} is called. */
+    /** Counts a new map against the budget until {@link #unmapped} is called. */
     void mapped() {
         maps.incrementAndGet();
     }
@@ -78,14 +83,15 @@ final class MapBudget {
         maps.decrementAndGet();
     }
 
-    /** Counts a map of the JDK until the garbage collector has found its buffer unreachable. */
+    /** Counts a JDK map against the budget until the garbage collector has found its buffer unreachable. */
     void mappedUntilCollected(MappedByteBuffer buffer) {
         mapped();
         uncollected.add(new PhantomReference<>(buffer, collected));
     }
 
     /**
-     * Counts a descriptor until {@link #releaseDescriptor} is called. Returns false, and counts nothing, at the bound.
+     * Counts an open descriptor against the budget until {@link #releaseDescriptor} is called. Returns false, and
+     * counts nothing, if the limit is reached.
      */
     boolean tryKeepDescriptor() {
         long max = descriptorsMax.getAsLong();
@@ -96,9 +102,9 @@ final class MapBudget {
         descriptors.decrementAndGet();
     }
 
-    /** Looks up {@code ulimit -n} at its first use. */
+    /** A lazy holder for the process's limit on open files ({@code ulimit -n}). */
     private static final class DescriptorLimit {
-        /** The traditional limit, for a JDK that was cut down and cannot report the actual one. */
+        /** The traditional limit on open files, which is assumed if the Java runtime cannot report the actual one. */
         private static final long ASSUMED = 1024;
 
         static final long OF_PROCESS =

@@ -8,48 +8,58 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether segments and SSTables are read from maps. They are while ledger, indexes and tree together fit into
- * the memory, with those of all shards. When a page of a map is missing, the kernel also reads many pages around it. A
- * positional read fetches only what it needs.
+ * Decides whether segments and SSTables are read through memory maps or with positional reads. Maps are used while the
+ * ledger, index and Merkle tree files of all shards together fit into the page cache. Beyond that, positional reads are
+ * cheaper: they fetch only what is needed, whereas each page fault also reads many neighbouring pages.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class MapPolicy {
     private static final Logger LOG = LoggerFactory.getLogger(MapPolicy.class);
     private static final String SHARDS = "shards";
     private static final List<String> DIRECTORIES = List.of("ledger", "index", "tree", SHARDS);
 
-    /** The files are measured again when this part of their size was opened, so the cost for each file is constant. */
-    private static final int REVIEW_PART = 16;
+    /**
+     * The database is measured again once files that total 1/16 of its size have been mapped, so the amortised cost per
+     * file is constant.
+     */
+    private static final int REVIEW_SIZE_DIVISOR = 16;
 
     private final FileSystem fileSystem;
     private final Path root;
-    private volatile boolean outgrown;
+    private volatile boolean exceedsMemory;
 
     @GuardedBy("this")
     private long bytesUntilReview;
 
-    /** @param directory a data directory, or a shard in one */
+    /**
+     * Creates the policy for a database. For a shard, it measures the whole enclosing data directory.
+     *
+     * @param directory a data directory, or the directory of a shard in one
+     */
     public MapPolicy(FileSystem fileSystem, Path directory) {
         Path parent = directory.getParent();
         this.fileSystem = fileSystem;
         this.root = parent != null && parent.endsWith(SHARDS) ? parent.resolveSibling("") : directory;
     }
 
-    /** Whether maps are used, as of the last {@link #review}. */
+    /** Returns whether reads should use memory maps, as decided by the last {@link #review}. */
     public boolean usesMaps() {
-        return !outgrown;
+        return !exceedsMemory;
     }
 
-    /** Call it with the length of a file before that is mapped. Returns {@link #usesMaps}. */
+    /**
+     * Accounts for a file of {@code fileBytes} that is being mapped, measures the database again if that is due, and
+     * returns {@link #usesMaps}.
+     */
     public synchronized boolean review(long fileBytes) {
         bytesUntilReview -= fileBytes;
         if (bytesUntilReview <= 0) {
             long memory = fileSystem.cacheBytesMax();
             try {
                 long bytes = memory == Long.MAX_VALUE ? 0 : measure();
-                outgrown = bytes > memory;
-                bytesUntilReview = bytes / REVIEW_PART;
+                exceedsMemory = bytes > memory;
+                bytesUntilReview = bytes / REVIEW_SIZE_DIVISOR;
             } catch (IOException e) {
                 LOG.debug("the size of {} is unknown, so its files are read as before: {}", root, e.toString());
             }

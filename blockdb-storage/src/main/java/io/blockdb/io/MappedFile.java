@@ -6,23 +6,24 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole file mapped for reading. The methods are plain loads with bounds checks, and copies to the heap. Native and
- * intrinsic code (CRC32C, LZ4) must work on a copy: if the file was truncated, such code would crash the process, while
- * these methods throw.
+ * A whole file that is memory-mapped for reading. Its methods do bounds-checked loads, and copy to the heap. Native and
+ * intrinsic code (CRC32C, LZ4) must work on such a copy: if the file was truncated, that code would crash the process,
+ * whereas these methods throw.
  *
- * <p>Reading a missing page (because the file was truncated or the disk failed) throws a
- * {@link io.blockdb.base.CorruptionException} with the file's name. If the caller gets an {@link InternalError}
- * nevertheless, {@link #damaged} converts it. A read out of bounds is a bug of the caller and throws
+ * <p>Reading an unavailable page, because the file was truncated or the disk failed, throws a
+ * {@link io.blockdb.base.CorruptionException} with the file's name. If the caller still gets an {@link InternalError},
+ * {@link #damaged} converts it. A read out of bounds is a bug in the caller, and throws
  * {@link IndexOutOfBoundsException}.
  *
- * <p>Threading: reads from any thread. The owner must ensure that no read runs during {@link #close}. A later read
- * throws {@link IllegalStateException}.
+ * <p>Threading: reads are thread-safe. The owner must ensure that no read overlaps {@link #close}. A later read throws
+ * {@link IllegalStateException}.
  */
 public interface MappedFile extends Closeable {
     /**
-     * Maps a file, or reads it with system calls if the file system {@link FileSystem#protectsOpenFiles}.
+     * Memory-maps a file. Where a map would prevent the file's deletion ({@link FileSystem#protectsOpenFiles}), the
+     * result uses positional reads instead.
      *
-     * @param policy may let {@link #get} use system calls at any time; null if it never does
+     * @param policy may switch {@link #get} to positional reads at any time; null to never switch
      */
     static MappedFile open(FileSystem fileSystem, Path file, @Nullable MapPolicy policy) throws IOException {
         if (fileSystem.protectsOpenFiles()) {
@@ -31,41 +32,45 @@ public interface MappedFile extends Closeable {
         return policy == null ? fileSystem.map(file) : new AdaptiveFile(fileSystem, file, policy);
     }
 
-    /** False while the file has no memory map, and is read with system calls instead. */
+    /** Returns false while the file has no memory map, and is read with system calls instead. */
     default boolean isMapped() {
         return true;
     }
 
-    /** Length in bytes. */
+    /** Returns the file's length in bytes at the time when it was opened. */
     long size();
 
-    /** The byte at {@code position}. */
+    /** Returns the byte at {@code position}. */
     byte getByte(long position) throws IOException;
 
-    /** The four bytes at {@code position}, big-endian. */
+    /** Returns the big-endian 32-bit integer at {@code position}. */
     int getInt(long position) throws IOException;
 
     /** Copies {@code length} bytes from {@code position} to {@code target} at {@code offset}. */
     void get(long position, byte[] target, int offset, int length) throws IOException;
 
-    /** Asks the system to read these bytes into its cache, and does not wait. Returns false if it cannot ask. */
+    /**
+     * Asks the operating system to read this range into the page cache, without waiting. Returns false if prefetching
+     * is unavailable.
+     */
     default boolean prefetch(long position, int length) {
         return false;
     }
 
     /**
-     * Like {@link #get}, but a missing page may show later: as an {@link InternalError}, or at the latest as a failure
-     * of this thread's next {@code get} or {@code getInt}. Do not use the bytes before that.
+     * Copies bytes like {@link #get}, but omits the check for an unreadable page. Such a fault surfaces later as an
+     * {@link InternalError}, or at the latest as a failure of this thread's next {@code get} or {@code getInt}. Do not
+     * use the bytes before such a call has succeeded.
      */
     default void copy(long position, byte[] target, int offset, int length) throws IOException {
         get(position, target, offset, length);
     }
 
     /**
-     * Copies pieces of several files, each to the start of its target. Nothing comes between the copies, so the
-     * processor waits for the memory of several at the same time. Pieces without a file are left out.
+     * Copies one range from each of {@code count} files to the start of its target. The copies run back to back, so
+     * that their CPU cache misses overlap. Null elements of {@code files} are skipped.
      *
-     * @return false if a page is missing; the targets then contain anything, and {@link #get} says what is wrong
+     * @return false if a page is unreadable. The targets' content is then undefined, and {@link #get} reports the cause
      */
     static boolean getAll(@Nullable MappedFile[] files, long[] positions, byte[][] targets, int[] lengths, int count) {
         try {
@@ -85,10 +90,12 @@ public interface MappedFile extends Closeable {
         }
     }
 
-    /** The exception to throw for an {@link InternalError} that occurred while reading this file. */
+    /**
+     * Converts an {@link InternalError} from reading this file's mapped memory into the {@link IOException} to throw.
+     */
     IOException damaged(InternalError error);
 
-    /** Unmaps the file. Closing twice is legal. */
+    /** Closes the file and releases its map. Idempotent. */
     @Override
     void close();
 }

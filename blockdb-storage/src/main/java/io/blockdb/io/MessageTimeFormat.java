@@ -3,7 +3,7 @@ package io.blockdb.io;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
-/** Formats times for messages. */
+/** Formats timestamps and durations for log and error messages. */
 public final class MessageTimeFormat {
     private static final long SECOND = 1_000_000;
     private static final long MINUTE = 60 * SECOND;
@@ -12,7 +12,9 @@ public final class MessageTimeFormat {
 
     private MessageTimeFormat() {}
 
-    /** A time to the second, such as {@code 2026-12-18T09:30:00Z}. */
+    /**
+     * Formats microseconds since the Unix epoch as a UTC time in whole seconds, such as {@code 2026-12-18T09:30:00Z}.
+     */
     public static String instant(long micros) {
         return Instant.EPOCH
                 .plus(micros, ChronoUnit.MICROS)
@@ -20,7 +22,10 @@ public final class MessageTimeFormat {
                 .toString();
     }
 
-    /** A rounded duration, without its sign: {@code 17 days}, {@code 1 hour}. */
+    /**
+     * Formats a duration in microseconds as a rounded number of one unit, without its sign, such as {@code 17 days} or
+     * {@code 1 second}.
+     */
     public static String length(long micros) {
         long length = Math.abs(micros);
         return length >= 2 * DAY

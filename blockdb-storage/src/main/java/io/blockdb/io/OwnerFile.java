@@ -12,13 +12,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file that names the writer of a directory. Each writer of each release deletes it, and creates its own.
+ * The PID file {@code OWNER}, which names the process and host that write to a data directory. Every writer, of every
+ * release, deletes the existing file and creates its own.
  *
- * <p>Its text proves nothing: a crash leaves it behind, a copy has it too, and process ids are reused. So the writer
- * keeps the file open. Others ask whether the named process has this very file open, and the writer asks whether the
- * name still leads to its file.
+ * <p>The file's text alone proves nothing: it survives a crash, is included in copies, and process ids are reused. So
+ * the writer keeps the file open. Other processes check whether the named process has this very file open, and the
+ * writer checks that the name still refers to its file.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class OwnerFile implements Closeable {
     public static final String NAME = "OWNER";
@@ -31,7 +32,10 @@ public final class OwnerFile implements Closeable {
     private final Path directory;
     private final WritableFile file;
 
-    /** No other file gets this {@link FileSystem#fileKey} while {@link #file} is open. */
+    /**
+     * The owner file's {@link FileSystem#fileKey}, which no other file can get while {@link #file} is open. Null if the
+     * system has no file keys.
+     */
     private final @Nullable Object fileKey;
 
     private OwnerFile(FileSystem files, Path directory, WritableFile file, @Nullable Object fileKey) {
@@ -41,7 +45,7 @@ public final class OwnerFile implements Closeable {
         this.fileKey = fileKey;
     }
 
-    /** Names this process as the writer. The directory must have no such file. */
+    /** Creates an owner file that names this process. The directory must not have one yet. */
     static OwnerFile create(FileSystem files, Path directory) throws IOException {
         Path path = directory.resolve(NAME);
         byte[] text = ("process " + ProcessHandle.current().pid() + " on host " + hostName(files) + "\n")
@@ -55,7 +59,8 @@ public final class OwnerFile implements Closeable {
                 if (files.usableSpace(directory) >= text.length) {
                     throw e;
                 }
-                // A database on a full volume must still open. The other guards need no text.
+                // Leave the file empty, because a database on a full volume must still open. The file lock and the
+                // lease work without the text.
                 LOG.debug("{} stays empty: {}", path, e.toString());
             }
             if (fileKey == null) {
@@ -69,7 +74,7 @@ public final class OwnerFile implements Closeable {
         }
     }
 
-    /** Deletes the file of any writer. Returns whether there was one. */
+    /** Deletes the directory's owner file, whichever process created it. Returns whether there was one. */
     static boolean delete(FileSystem files, Path directory) throws IOException {
         Path path = directory.resolve(NAME);
         boolean exists = files.exists(path);
@@ -79,7 +84,10 @@ public final class OwnerFile implements Closeable {
         return exists;
     }
 
-    /** Whether the directory of a lock file certainly has a writer. False if that cannot be seen from here. */
+    /**
+     * Returns true if the process that the owner file names is known to be writing to the directory of
+     * {@code lockFile}. Returns false if it is not, or if its open files cannot be inspected.
+     */
     static boolean isInUse(FileSystem files, Path lockFile) {
         Path path = lockFile.resolveSibling(NAME);
         Matcher named = TEXT.matcher(read(files, path));
@@ -87,12 +95,16 @@ public final class OwnerFile implements Closeable {
             return false;
         }
         long process = Long.parseLong(named.group(1));
-        // Releases up to 0.4.0 keep only the lock file open. Within this process, the JVM knows of their locks.
+        // Releases up to 0.4.0 keep only the lock file open, so check that too. Within this process, the JVM itself
+        // detects their locks.
         return files.isOpenForWriting(path, process)
                 || (process != ProcessHandle.current().pid() && files.isOpenForWriting(lockFile, process));
     }
 
-    /** The writer for a message, such as "process 12 on host a". Null if none is named, or that process has ended. */
+    /**
+     * Describes the directory's writer for a message, such as "process 12 on host a". Returns null if the owner file
+     * names no process, or a process on this host that has exited.
+     */
     public static @Nullable String writer(FileSystem files, Path directory) {
         Matcher named = TEXT.matcher(read(files, directory.resolve(NAME)));
         boolean mayBeAlive = named.matches()
@@ -101,21 +113,24 @@ public final class OwnerFile implements Closeable {
         return mayBeAlive ? named.group() : null;
     }
 
-    /** Whether the system can tell this file from a later one. Windows cannot, but its locks are never dropped. */
+    /**
+     * Returns whether the system can distinguish this owner file from a later one with the same name. Windows cannot,
+     * but it never drops file locks either.
+     */
     boolean isIdentifiable() {
         return fileKey != null;
     }
 
-    /** False once somebody has deleted or replaced the file. */
+    /** Returns whether the name {@code OWNER} still refers to this file. Always true on systems without file keys. */
     boolean isInPlace() throws IOException {
         return fileKey == null || fileKey.equals(files.fileKey(directory.resolve(NAME)));
     }
 
-    /** Deletes the file, unless another one has its name. */
+    /** Closes and deletes the owner file, unless another writer's file has taken its name. */
     @Override
     public void close() throws IOException {
         boolean inPlace;
-        // NFS would keep an open file under another name, so it is closed first.
+        // Close the file before deleting it, because NFS would keep an open file under another name.
         try (file) {
             inPlace = isInPlace();
         }
@@ -136,7 +151,7 @@ public final class OwnerFile implements Closeable {
         return name.isEmpty() ? "unknown" : name;
     }
 
-    /** The text of a short file; empty if it cannot be read. */
+    /** Returns the trimmed start of a short text file, or an empty string if the file cannot be read. */
     private static String read(FileSystem files, Path path) {
         try (ReadableFile file = files.openForReading(path)) {
             byte[] bytes = new byte[TEXT_LENGTH_MAX];

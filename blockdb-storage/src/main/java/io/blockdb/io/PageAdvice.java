@@ -7,9 +7,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls {@code madvise(MADV_WILLNEED)}, which starts to read mapped pages and does not wait for them. Java 17 has no
- * public way to do that: {@code MappedByteBuffer.load} makes the same call, but then waits. So this takes the JDK's
- * native method, as Chronicle does to map a file. A JVM without that method reads nothing ahead.
+ * Calls {@code madvise(MADV_WILLNEED)}, which starts reading mapped pages without waiting for them. Java 17 has no
+ * public way to do that: {@code MappedByteBuffer.load} makes the same call, but then waits. So this class invokes the
+ * JDK's native method by reflection, as Chronicle does to map a file. On a JVM without that method, prefetching is
+ * disabled.
  */
 final class PageAdvice {
     private static volatile @Nullable Method advise = find();
@@ -25,7 +26,10 @@ final class PageAdvice {
         }
     }
 
-    /** Returns whether the system took the advice. */
+    /**
+     * Asks the kernel to prefetch the mapped pages that cover this address range. Returns false if the call is
+     * unavailable or fails.
+     */
     static boolean willNeed(long address, int length) {
         Method method = advise;
         if (method == null) {

@@ -7,23 +7,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The machine's clock without its jumps, so that blocks get the right time even if the clock is set wrong while the
- * process runs. The time of blocks never decreases, so one block from the future would determine the time of all later
- * blocks until the real time has caught up.
+ * The system's wall clock with large jumps filtered out, so that blocks get correct timestamps even if the clock is set
+ * wrongly while the process runs. Block timestamps never decrease, so one block from the future would pin the
+ * timestamps of all later blocks until real time catches up.
  *
  * <ul>
- *   <li>Steps of up to 10 seconds, such as the small corrections of NTP, are applied at once.
- *   <li>A larger step in either direction is a jump. This clock ignores it, continues with {@link System#nanoTime}, and
- *       logs a warning.
- *   <li>If the machine slept and its clock is ahead by exactly that time, the step is correct and applied at once. Only
- *       Linux reports how long it slept.
- *   <li>A jump is applied after 10 minutes if the machine's clock still has the new time. Then it was a correction, or
- *       a virtual machine had been paused. A jump that is undone before that has no effect.
- *   <li>A member of a cluster applies a jump at once if another member has the new time.
- *   <li>A new process starts with the time of the machine's clock.
+ *   <li>Steps of up to 10 seconds, such as NTP's small corrections, are adopted at once.
+ *   <li>A larger step in either direction is a <i>jump</i>. This clock ignores it, keeps advancing with
+ *       {@link System#nanoTime}, and logs a warning.
+ *   <li>If the machine was suspended, and its clock is ahead by that duration, the step is correct and is adopted at
+ *       once. Only Linux reports the time spent suspended.
+ *   <li>A jump is adopted after 10 minutes if the system clock still has the new time. It was then a correction, or a
+ *       virtual machine had been paused. A jump that is undone before that has no effect.
+ *   <li>A cluster member adopts a jump at once if another member has the new time.
+ *   <li>A new process starts with the system clock's time.
  * </ul>
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class ProcessClock implements Environment.Clock {
     private static final Logger LOG = LoggerFactory.getLogger(ProcessClock.class);
@@ -35,14 +35,14 @@ final class ProcessClock implements Environment.Clock {
     private static final long TRIAL_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     /**
-     * For this long after a comparison, the machine's clock is used without another one. A step of this size would be
-     * applied anyway.
+     * For this long after the wall clock was compared with the monotonic clock, it is trusted without another
+     * comparison. A step this small would be adopted anyway.
      */
     private static final long UNCHECKED_MICROS = 1_000_000;
 
     /**
-     * If the two clocks were read further apart than this, the thread was paused in between and they cannot be
-     * compared.
+     * If reading the wall clock and the monotonic clock takes longer than this, the thread was paused in between, and
+     * the readings cannot be compared.
      */
     private static final long APART_NANOS_MAX = 100_000_000;
 
@@ -50,18 +50,26 @@ final class ProcessClock implements Environment.Clock {
 
     private final MachineClocks machine;
 
-    /** The machine's time at the last comparison without a jump; in the far future during a jump. */
+    /**
+     * The wall-clock time of the last comparison that found no jump. It is {@link Long#MAX_VALUE} during a jump, which
+     * forces a comparison on every call.
+     */
     private volatile long checkedMicros;
 
-    /** Microseconds to add to {@link MachineClocks#nanoTime} to get this clock's time. */
+    /**
+     * The microseconds to add to {@link MachineClocks#nanoTime}, converted to microseconds, to get this clock's time.
+     */
     @GuardedBy("this")
     private long offset;
 
-    /** The same offset for the machine's clock after its jump. */
+    /**
+     * The microseconds to add to {@link MachineClocks#nanoTime} to get the system clock's time, while its jump is being
+     * ignored.
+     */
     @GuardedBy("this")
     private long jumpedOffset;
 
-    /** When the jump was noticed, by {@link MachineClocks#nanoTime}. */
+    /** The {@link MachineClocks#nanoTime} at which the current jump was detected. */
     @GuardedBy("this")
     private long jumpedNanos;
 
@@ -82,7 +90,7 @@ final class ProcessClock implements Environment.Clock {
         try {
             return machine.sleptNanos();
         } catch (IOException e) {
-            return otherwise; // the system does not report it
+            return otherwise; // This system does not report the time spent suspended.
         }
     }
 
@@ -90,40 +98,40 @@ final class ProcessClock implements Environment.Clock {
     public long micros() {
         long wall = machine.wallMicros();
         long passed = wall - checkedMicros;
-        return passed >= 0 && passed < UNCHECKED_MICROS ? wall : compared();
+        return passed >= 0 && passed < UNCHECKED_MICROS ? wall : compareClocks();
     }
 
-    private synchronized long compared() {
+    private synchronized long compareClocks() {
         long nanos = machine.nanoTime();
         long wall = machine.wallMicros();
         long steady = nanos / NANOS_PER_MICRO + offset;
         if (machine.nanoTime() - nanos > APART_NANOS_MAX) {
             return steady;
         }
-        long seen = wall - nanos / NANOS_PER_MICRO;
-        if (jumped && isStep(seen - jumpedOffset)) {
-            jumpedOffset = seen;
+        long observedOffset = wall - nanos / NANOS_PER_MICRO;
+        if (jumped && isStep(observedOffset - jumpedOffset)) {
+            jumpedOffset = observedOffset;
             if (nanos - jumpedNanos < TRIAL_NANOS) {
                 return steady;
             }
             LOG.warn(
                     "The machine's clock has kept its new time for 10 minutes, so it is used again. It is now {}.",
                     MessageTimeFormat.instant(wall));
-            return follow(seen, wall);
+            return adopt(observedOffset, wall);
         }
-        if (!isStep(seen - offset)) {
+        if (!isStep(observedOffset - offset)) {
             long slept = sleptNanos(sleptNanos);
             offset += (slept - sleptNanos) / NANOS_PER_MICRO;
             sleptNanos = slept;
         }
-        if (isStep(seen - offset)) {
+        if (isStep(observedOffset - offset)) {
             if (jumped) {
                 LOG.warn("The jump of the machine's clock was undone. It is now {}.", MessageTimeFormat.instant(wall));
             }
-            return follow(seen, wall);
+            return adopt(observedOffset, wall);
         }
         jumped = true;
-        jumpedOffset = seen;
+        jumpedOffset = observedOffset;
         jumpedNanos = nanos;
         checkedMicros = Long.MAX_VALUE;
         steady = nanos / NANOS_PER_MICRO + offset;
@@ -142,8 +150,8 @@ final class ProcessClock implements Environment.Clock {
     }
 
     @GuardedBy("this")
-    private long follow(long seen, long wall) {
-        offset = seen;
+    private long adopt(long observedOffset, long wall) {
+        offset = observedOffset;
         jumped = false;
         checkedMicros = wall;
         return wall;
@@ -151,7 +159,7 @@ final class ProcessClock implements Environment.Clock {
 
     @Override
     public synchronized long jumpMicros() {
-        compared();
+        compareClocks();
         return jumped ? jumpedOffset - offset : 0;
     }
 
@@ -163,7 +171,7 @@ final class ProcessClock implements Environment.Clock {
             sleptNanos = sleptNanos(sleptNanos);
             LOG.warn(
                     "Another member has the new time of this machine's clock, so it is used. It is now {}.",
-                    MessageTimeFormat.instant(compared()));
+                    MessageTimeFormat.instant(compareClocks()));
         }
     }
 

@@ -11,13 +11,19 @@ import java.nio.file.attribute.PosixFilePermission;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The files that a process has open, as Linux shows them to its user and to root. None of them is opened here. */
+/**
+ * Inspects a process's open files through Linux's {@code /proc}, which works for the same user and for root. It opens
+ * none of those files.
+ */
 final class ProcessFiles {
     private static final Logger LOG = LoggerFactory.getLogger(ProcessFiles.class);
 
     private ProcessFiles() {}
 
-    /** See {@link FileSystem#isOpenForWriting}. */
+    /**
+     * Returns whether {@code /proc} shows that a process has {@code file} open for writing, even if the file has since
+     * been deleted. Returns false if that cannot be determined.
+     */
     static boolean isOpenForWriting(Path file, long process) {
         if (Windows.IS_HOST) {
             return false;
@@ -37,11 +43,11 @@ final class ProcessFiles {
     private static boolean writesTo(Path descriptor, Path file) throws IOException {
         try {
             Path target = Files.readSymbolicLink(descriptor);
-            // The name comes first, because a look at a stranger's file may hang on a network disk.
+            // Compare names first, because a stat of an unrelated file may hang on a network file system.
             boolean same = target.endsWith(file.getFileName() + " (deleted)")
                     ? Files.isSameFile(target.resolveSibling("."), file.resolveSibling("."))
                     : target.endsWith(file.getFileName()) && Files.isSameFile(descriptor, file);
-            // The mode of the link is that of the descriptor.
+            // The permissions of the link in /proc reflect the descriptor's access mode.
             return same
                     && Files.getPosixFilePermissions(descriptor, LinkOption.NOFOLLOW_LINKS)
                             .contains(PosixFilePermission.OWNER_WRITE);

@@ -3,17 +3,20 @@ package io.blockdb.io;
 import java.io.IOException;
 import java.util.function.LongConsumer;
 
-/** Bytes that can be read at any offset: an open file or a segment. */
+/** A source of bytes that can be read at any offset, such as an open file or a segment. */
 @FunctionalInterface
 public interface RandomAccessBytes {
-    /** Reads up to {@code length} bytes from {@code offset}; returns fewer only at the end. */
+    /**
+     * Reads {@code length} bytes from {@code offset} into {@code target} at {@code at}. Returns the number of bytes
+     * read, which is smaller only at the end of the data.
+     */
     int read(long offset, byte[] target, int at, int length) throws IOException;
 
     /**
-     * Copies a range of bytes to the same offsets of another file.
+     * Copies the bytes from {@code start} to {@code end} (exclusive) to the same offsets of a file.
      *
-     * @param progress receives the numbers of copied bytes
-     * @return where the copy ended: {@code end}, or less if there are no more bytes
+     * @param progress receives each increment of copied bytes
+     * @return the offset at which the copy ended: {@code end}, or less if the source is shorter
      */
     static long copy(RandomAccessBytes from, long start, long end, WritableFile to, LongConsumer progress)
             throws IOException {

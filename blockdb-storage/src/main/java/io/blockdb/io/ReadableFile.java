@@ -4,10 +4,9 @@ import java.io.Closeable;
 import java.io.IOException;
 
 /**
- * A file open for positional reads. Reads see all earlier writes, through any handle.
+ * A file that is open for positional reads. Reads see all earlier writes, through any handle.
  *
- * <p>Threading: any number of threads at the same time; closing the file makes running reads fail with an
- * {@link IOException}.
+ * <p>Threading: thread-safe. Closing the file makes concurrent reads fail with an {@link IOException}.
  */
 public interface ReadableFile extends Closeable {
     /**
@@ -17,10 +16,10 @@ public interface ReadableFile extends Closeable {
      */
     int read(long position, byte[] target, int offset, int length) throws IOException;
 
-    /** Current length of the file in bytes. */
+    /** Returns the file's current length in bytes. */
     long size() throws IOException;
 
-    /** Closes the file. Closing twice is legal. */
+    /** Closes the file. Idempotent. */
     @Override
     void close() throws IOException;
 }

@@ -10,12 +10,13 @@ import java.util.TreeMap;
 import java.util.stream.LongStream;
 
 /**
- * A set of sequences as a sparse bitmap. Millions of neighbours take little more than one bit each.
+ * A set of sequence numbers, stored as a sparse bitmap with pages of 4,096 bits. Dense ranges take little more than one
+ * bit per element.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 public final class SequenceSet {
-    /** What {@link #next} returns after the last sequence. */
+    /** The sentinel that {@link #next} returns if the set has no further element. */
     public static final long NONE = Long.MAX_VALUE;
 
     private static final int PAGE = 4096;
@@ -25,7 +26,7 @@ public final class SequenceSet {
     private final NavigableMap<Long, BitSet> pages = new TreeMap<>();
     private long size;
 
-    /** Returns whether it is new. */
+    /** Adds a sequence number, and returns true if it was not already in the set. */
     public boolean add(long sequence) {
         if (contains(sequence)) {
             return false;
@@ -35,7 +36,7 @@ public final class SequenceSet {
         return true;
     }
 
-    /** Returns whether it was there. */
+    /** Removes a sequence number, and returns true if it was in the set. */
     public boolean remove(long sequence) {
         if (!contains(sequence)) {
             return false;
@@ -54,7 +55,7 @@ public final class SequenceSet {
         }
     }
 
-    /** Moves all sequences to a new set. */
+    /** Returns a new set with all elements of this one, and leaves this set empty. */
     public SequenceSet drain() {
         SequenceSet all = new SequenceSet();
         all.pages.putAll(pages);
@@ -69,7 +70,7 @@ public final class SequenceSet {
         return bits != null && bits.get((int) (sequence % PAGE));
     }
 
-    /** The smallest sequence that is not below {@code from}, or {@link #NONE}. */
+    /** Returns the smallest element that is at least {@code from}, or {@link #NONE} if there is none. */
     public long next(long from) {
         for (Map.Entry<Long, BitSet> page : pages.tailMap(from / PAGE).entrySet()) {
             long first = page.getKey() * PAGE;
@@ -81,15 +82,15 @@ public final class SequenceSet {
         return NONE;
     }
 
-    /** All sequences, in order. */
+    /** Returns all elements in ascending order. */
     public LongStream stream() {
         return LongStream.iterate(next(0), sequence -> sequence != NONE, sequence -> next(sequence + 1));
     }
 
     /**
-     * Writes a limited number of pages, beginning with the one that has a sequence.
+     * Serialises up to 256 pages of the bitmap, beginning with the page that covers {@code from}.
      *
-     * @return the first sequence of the set that was not written, or {@link #NONE}
+     * @return the smallest later element that was not written, or {@link #NONE} if none remains
      */
     public long encodeSome(ByteWriter out, long from) {
         int left = ENCODED_PAGES_MAX;
@@ -102,7 +103,7 @@ public final class SequenceSet {
         return NONE;
     }
 
-    /** Adds the pages that {@link #encodeSome} has written. The set must not have any of them. */
+    /** Adds the bitmap pages that {@link #encodeSome} has written. The set must not contain any of those pages yet. */
     public void decode(ByteReader in) throws CorruptionException {
         while (in.remaining() > 0) {
             long page = in.varint();
@@ -114,7 +115,7 @@ public final class SequenceSet {
         }
     }
 
-    /** The first few sequences, for a message. */
+    /** Lists the first ten elements and counts the others, for messages. */
     @Override
     public String toString() {
         return stream().limit(SHOWN).boxed().toList() + (size > SHOWN ? " and " + (size - SHOWN) + " more" : "");

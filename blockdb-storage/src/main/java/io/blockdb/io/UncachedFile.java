@@ -1,17 +1,20 @@
 package io.blockdb.io;
 
 /**
- * A file whose reads bypass caches, so that they return what is really on the disk.
+ * A file whose reads bypass the page cache, so that they return what is really on disk.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public interface UncachedFile extends ReadableFile {
-    /** Whether reads really go to the disk. False if the file system does not allow it, and reads are normal ones. */
+    /**
+     * Returns whether reads really use direct I/O. False if the file system does not allow that, so that reads go
+     * through the page cache.
+     */
     boolean isDirect();
 
     /**
-     * Forgets what was read ahead, and frees its memory. The next direct read goes to the disk, and fails if the file
-     * has lost its name.
+     * Discards the read-ahead buffer and releases its memory. The next direct read goes to the disk, and fails if the
+     * file has since been deleted or replaced.
      */
     default void dropWindow() {}
 }

@@ -7,7 +7,10 @@ import java.nio.file.Path;
 import java.util.Objects;
 import org.slf4j.LoggerFactory;
 
-/** Positional reads in the place of a map, where a map would keep the file from being deleted, or read too much. */
+/**
+ * A {@link MappedFile} that uses positional reads instead of a memory map. It is used where a map would prevent the
+ * file's deletion (Windows), or where page faults would read too much.
+ */
 final class UnmappedFile implements MappedFile {
     private final Path path;
     private final long size;

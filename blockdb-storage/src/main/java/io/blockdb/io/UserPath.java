@@ -4,8 +4,8 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 
 /**
- * Resolves a path that a user has written. A shell replaces a leading {@code ~} with the home directory, but not inside
- * quotes, in configuration files or in the environment of a service. This class does it there.
+ * Expands a leading {@code ~} in a path that a user has entered. A shell does that too, but not inside quotes, in
+ * configuration files, or in a service's environment.
  */
 public final class UserPath {
     private UserPath() {}
@@ -23,7 +23,8 @@ public final class UserPath {
     }
 
     /**
-     * Like {@link #of(String)}, with the home directory that the shell uses, and a fallback if that is not absolute.
+     * Converts text to a path, and expands a leading {@code ~} to {@code shellHome}, or to {@code accountHome} if the
+     * former is not an absolute path.
      */
     static Path of(String text, String shellHome, String accountHome) {
         if (!text.startsWith("~")) {

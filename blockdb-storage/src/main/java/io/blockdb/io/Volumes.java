@@ -5,33 +5,38 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The volumes of a data directory. Its {@code ledger/} may have one of its own, and a write needs room on both.
+ * Reports the free space on the one or two volumes of a data directory. Its {@code ledger/} may be on a separate
+ * volume, in which case a write needs space on both.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  *
  * @param root the data directory
- * @param ledger the directory of its segments, which need not exist yet
+ * @param ledger the directory of the segments, which need not exist yet
  */
 public record Volumes(FileSystem fileSystem, Path root, Path ledger) {
-    /** The free space of the volume of a directory, in bytes. */
+    /** A directory, and the usable free space in bytes on its volume. */
     public record Space(Path directory, long usable) {}
 
-    /** The volumes of a data directory. */
+    /**
+     * Returns the volumes of the data directory {@code root}, whose segments are in its {@code ledger/} subdirectory.
+     */
     public static Volumes of(FileSystem fileSystem, Path root) {
         return new Volumes(fileSystem, root, root.resolve("ledger"));
     }
 
-    /** Whether the ledger has a volume of its own. */
+    /** Returns whether the ledger is on a different volume than the rest of the data directory. */
     public boolean areTwo() throws IOException {
         return !fileSystem.isSameVolume(root, ledger);
     }
 
-    /** One directory on each volume. */
+    /**
+     * Returns one directory for each volume: the data directory, and the ledger's directory if it is on another volume.
+     */
     public List<Path> directories() throws IOException {
         return areTwo() ? List.of(root, ledger) : List.of(root);
     }
 
-    /** The volume with the least free space. */
+    /** Returns the volume with the least usable free space. */
     public Space fullest() throws IOException {
         Space ofRoot = new Space(root, fileSystem.usableSpace(root));
         if (!areTwo()) {
@@ -41,7 +46,7 @@ public record Volumes(FileSystem fileSystem, Path root, Path ledger) {
         return ofLedger.usable < ofRoot.usable ? ofLedger : ofRoot;
     }
 
-    /** The free space of all volumes together. */
+    /** Returns the total usable free space in bytes on all volumes of the data directory. */
     public long usable() throws IOException {
         long sum = 0;
         for (Path directory : directories()) {
@@ -51,8 +56,8 @@ public record Volumes(FileSystem fileSystem, Path root, Path ledger) {
     }
 
     /**
-     * How much a database on two volumes can grow until one of them has only {@code kept} bytes free. The ledger and
-     * the other files grow in proportion to their present sizes.
+     * Estimates by how many bytes a database on two volumes can grow before either volume has only {@code kept} bytes
+     * free. Assumes that the ledger and the other files grow in proportion to their current sizes.
      */
     public long growthLeft(long ledgerBytes, long otherBytes, long kept) throws IOException {
         double ofLedger = Math.max(1, ledgerBytes);
@@ -63,10 +68,10 @@ public record Volumes(FileSystem fileSystem, Path root, Path ledger) {
     }
 
     /**
-     * Refuses if an entry of a directory is a mount point, which cannot be renamed, or a symbolic link, whose files
-     * would stay where they are.
+     * Throws if one of the named entries of {@code root} cannot be moved aside. A mount point cannot be renamed, and
+     * renaming a symbolic link would leave its files in place.
      *
-     * @param advice what the operator can do instead
+     * @param advice what the operator can do instead, which is appended to the message
      */
     public static void requireMovable(FileSystem fileSystem, Path root, List<String> names, String advice)
             throws IOException {

@@ -17,22 +17,31 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** What files need on Windows only. It uses only the JDK. docs/internals/decisions/file-access.md has the reasons. */
+/**
+ * Workarounds for file access on Windows, which use only the JDK. docs/internals/decisions/file-access.md gives the
+ * reasons.
+ */
 public final class Windows {
     /** Whether this process runs on Windows. */
     public static final boolean IS_HOST = File.separatorChar == '\\';
 
-    /** The pauses double from 1 ms, so together they take two seconds. */
+    /**
+     * The longest pause between retries. The exponential backoff starts at 1 ms, so all pauses together take two
+     * seconds.
+     */
     private static final long PAUSE_MILLIS_MAX = 1024;
 
     private Windows() {}
 
-    /** An operation that changes nothing if it is refused. */
+    /** A file operation that has no effect if Windows denies it, and so is safe to retry. */
     interface FileCall<T> {
         T run() throws IOException;
     }
 
-    /** Repeats an operation that Windows refuses. Readers and virus scanners often have a file open for a moment. */
+    /**
+     * Runs a file operation and, on Windows, retries it for about two seconds while the file may be in use. Readers and
+     * virus scanners often hold a file open briefly.
+     */
     static <T> T retrying(FileCall<T> call) throws IOException {
         boolean interrupted = false;
         try {
@@ -54,12 +63,18 @@ public final class Windows {
         }
     }
 
-    /** A sharing violation has no class of its own, and its message is in the user's language. */
+    /**
+     * Returns whether a failure may be a sharing violation. That can only be guessed, because it has no exception class
+     * of its own, and its message is localised.
+     */
     private static boolean mayBeInUse(IOException failure) {
         return failure instanceof AccessDeniedException || failure.getClass() == FileSystemException.class;
     }
 
-    /** Replaces the rights that a file has inherited: only its owner and this user keep access. FAT has no rights. */
+    /**
+     * Replaces a file's inherited ACL, so that only its owner and the current user have access. Does nothing on file
+     * systems without ACLs, such as FAT.
+     */
     static void restrictToOwner(Path file) throws IOException {
         if (!Files.getFileStore(file).supportsFileAttributeView(AclFileAttributeView.class)) {
             return;
@@ -67,12 +82,13 @@ public final class Windows {
         AclFileAttributeView view = Files.getFileAttributeView(file, AclFileAttributeView.class);
         Set<UserPrincipal> allowed = new LinkedHashSet<>(Set.of(view.getOwner()));
         try {
-            // After "Run as administrator", the owner is a group that the user's other programs are not in.
+            // Also allow the current user. After "Run as administrator", the owner is a group to which the user's other
+            // programs do not belong.
             allowed.add(file.getFileSystem()
                     .getUserPrincipalLookupService()
                     .lookupPrincipalByName(System.getProperty("user.name")));
         } catch (UserPrincipalNotFoundException e) {
-            // The account of a service has no such name. It is the owner.
+            // A service account cannot be looked up by this name, but it is the file's owner and so already has access.
         }
         view.setAcl(allowed.stream()
                 .map(user -> AclEntry.newBuilder()

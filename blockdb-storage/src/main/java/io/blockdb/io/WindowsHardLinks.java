@@ -9,21 +9,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the names of a file on Windows. Java cannot do that there, but {@code fsutil hardlink list} prints a line for
- * each.
+ * Counts a file's hard links on Windows, where Java cannot, by running {@code fsutil hardlink list}, which prints one
+ * line per link.
  *
- * @param fsutil the program
+ * @param fsutil the path of the executable
  */
 record WindowsHardLinks(Path fsutil) {
     private static final Logger LOG = LoggerFactory.getLogger(WindowsHardLinks.class);
 
-    /** Uses the program of the system, and never one from the search path. */
+    /**
+     * Returns an instance that runs {@code fsutil.exe} from the Windows system directory, and never one from the search
+     * path.
+     */
     static WindowsHardLinks ofSystem() {
         return new WindowsHardLinks(
                 Path.of(System.getenv().getOrDefault("SystemRoot", "C:\\Windows"), "System32", "fsutil.exe"));
     }
 
-    /** As {@link FileSystem#hasOtherNames}. The program fails on a file system without hard links. */
+    /**
+     * Returns whether a file is known to have more than one hard link. Returns false if {@code fsutil} fails, as it
+     * does on file systems without hard links.
+     */
     boolean hasOtherNames(Path file) {
         try {
             Process process = new ProcessBuilder(

@@ -4,10 +4,10 @@ import java.io.Closeable;
 import java.io.IOException;
 
 /**
- * A file open for positional writes.
+ * A file that is open for positional writes.
  *
- * <p>Threading: one thread at a time, except that {@link #sync} may run at the same time as {@link #write}; it then
- * covers the writes that had returned before it was called.
+ * <p>Threading: not thread-safe, except that {@link #sync} may run concurrently with {@link #write}. A sync covers the
+ * writes that returned before it was called.
  */
 public interface WritableFile extends Closeable {
     /**
@@ -19,13 +19,16 @@ public interface WritableFile extends Closeable {
     /** Truncates the file to {@code size} bytes. */
     void truncate(long size) throws IOException;
 
-    /** Makes the content and the length of the file durable. A failed sync must not be repeated. */
+    /**
+     * Makes the file's content and length durable (fsync). A failed sync must not be retried, because the retry could
+     * succeed although data was lost.
+     */
     void sync() throws IOException;
 
-    /** Current length of the file in bytes. */
+    /** Returns the file's current length in bytes. */
     long size() throws IOException;
 
-    /** Closes the file without syncing it. Closing twice is legal. */
+    /** Closes the file without syncing it. Idempotent. */
     @Override
     void close() throws IOException;
 }

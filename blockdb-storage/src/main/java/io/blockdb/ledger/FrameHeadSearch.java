@@ -80,7 +80,9 @@ final class FrameHeadSearch {
                 || ShortFrameFormat.isFrame(bytes, at, available, nonce, offset);
     }
 
-    /** Returns the offset of the next match, or -1 if there is none. */
+    /**
+     * Returns the segment offset of the next frame head (or seal, if the search includes it), or -1 if there is none.
+     */
     long next() throws IOException {
         for (; ; next += 8) {
             if (next + PROBE_LENGTH > windowStart + windowLength && !atEnd) {

@@ -404,7 +404,7 @@ public final class Ledger implements AutoCloseable {
                 block.place().segment(), block.place().offset() + offset, entry.valueLength(), entry.saltLength());
     }
 
-    /** The point before block 0. */
+    /** The genesis point: the start of the ledger, before block 0. */
     public static final LedgerPoint GENESIS = new LedgerPoint(0, 0, Hash.ZERO, 0, Position.NONE, Segment.beginOf(1));
 
     /**

@@ -95,7 +95,7 @@ final class SegmentScanner {
     /** Verifies all remaining blocks, and returns this scanner. */
     SegmentScanner toEnd() throws IOException {
         while (next() != null) {
-            // next() checks each block.
+            // The loop needs no body, because next() verifies each block.
         }
         return this;
     }

@@ -50,7 +50,9 @@ final class TreeFormat {
     /** Number of hashes in a file that are combined into one hash of the next file. */
     static final int GROUP = 1 << HEIGHT_STEP;
 
-    /** A tree with at most 2^53 - 1 leaves has files up to height 52. */
+    /**
+     * The maximum number of files of hashes. A tree with up to 2^53 - 1 leaves has one for each height 0, 4, ... 52.
+     */
     static final int FILES_MAX = 14;
 
     private static final String TEMPORARY = "STATE.tmp";

@@ -104,7 +104,7 @@ final class VectorChecks {
         }
         batch.flush();
         for (int i = 1; i <= block.entryCount(); i++) {
-            // The leaf data of an entry ends with its digest.
+            // An entry's leaf data ends with its value's digest, directly before the next entry begins.
             int end = block.leafOffset(i);
             if (!Arrays.equals(digests, (i - 1) * LENGTH, i * LENGTH, block.array(), end - LENGTH, end)) {
                 return false;

@@ -4,16 +4,16 @@ import io.blockdb.proof.BlockHeader;
 import java.util.List;
 
 /**
- * What a packed file says about a block without unpacking its entries.
+ * A block's header and authors, which a compressed segment can supply without decompressing the block's entries.
  *
- * @param authors of its entries, in order
+ * @param authors the authors of the block's entries, run-length encoded in order of sequence
  */
 public record BlockOutline(BlockHeader header, List<Run> authors) {
 
-    /** The entries from sequence {@code first} up to, but not including, {@code end}, which have the same author. */
+    /** Consecutive entries with the same author, from sequence {@code first} (inclusive) to {@code end} (exclusive). */
     public record Run(long first, long end, String author) {}
 
-    /** The run with an entry of this block. */
+    /** Returns the run that contains {@code sequence}, which must be an entry of this block. */
     public Run runOf(long sequence) {
         for (Run run : authors) {
             if (sequence < run.end) {

@@ -13,24 +13,29 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first part of a chunk, which says where its columns and slots are. A chunk stands for a range of the segment. The
- * frames of values in that range are in the slots. All its other bytes, the <i>bodies</i>, follow from the columns.
+ * The header of one <i>chunk</i> of a compressed segment. A chunk stores a byte range of the original segment, as this
+ * head followed by columns and slots. Each value frame in the range has a {@link ValueSlot}. All other bytes, the
+ * <i>bodies</i>, are reconstructed from the columns.
  *
- * @param length of the range
- * @param blocks how many blocks begin in the range
- * @param entries of these blocks
- * @param bodiesCrc checks what a reader has computed
- * @param columns those of {@link ColumnWriter}; or one, which is the bodies; or none
+ * @param length the length of the range in bytes
+ * @param blocks the number of blocks that begin in the range
+ * @param entries the number of entries in those blocks
+ * @param bodiesCrc the CRC32C of the bodies, which verifies their reconstruction
+ * @param columns the five columns of {@link ColumnWriter}, a single column that is the bodies themselves, or none if
+ *     the chunk has only values
  */
-@SuppressWarnings("ByteBufferBackingArray") // Each buffer wraps a whole array.
+@SuppressWarnings("ByteBufferBackingArray") // Each ByteBuffer here wraps a whole array.
 record ChunkHead(int length, int blocks, int entries, int bodiesCrc, List<Column> columns, List<ValueSlot> slots) {
     /**
-     * Limits the bodies of a chunk, its columns together, and the small values of a block. So it limits a reader's
-     * memory.
+     * The maximum length in bytes of each of these: a chunk's bodies, its uncompressed columns together, and one
+     * block's inline values. It bounds a reader's memory.
      */
     static final int BODIES_LENGTH_MAX = 4 << 20;
 
-    /** The longest value fits, with those before it. */
+    /**
+     * The maximum length in bytes of the segment range that one chunk stores. It allows for the longest value, plus the
+     * data before it in the chunk.
+     */
     static final int LENGTH_MAX = 9 << 20;
 
     static final int BLOCKS_MAX = 128;
@@ -39,10 +44,16 @@ record ChunkHead(int length, int blocks, int entries, int bodiesCrc, List<Column
     private static final int FIELDS = 6;
     private static final int USUAL_LENGTH = 1 << 10;
 
-    /** It is a Deflate stream unless both lengths are equal. The checksum covers the stored bytes. */
+    /**
+     * Describes one stored column, which is a Deflate stream unless {@code storedLength} equals {@code length}. The
+     * CRC32C covers the stored bytes.
+     */
     record Column(int length, int storedLength, int crc) {}
 
-    /** A head that was read, and the position of its first column. */
+    /**
+     * A chunk head together with its location: the chunk's {@code offset} in the original segment, and the file
+     * position of its first column.
+     */
     record Placed(ChunkHead head, long offset, long columnsAt) {
         long slotsAt() {
             return columnsAt + head.columnsLength();
@@ -78,7 +89,11 @@ record ChunkHead(int length, int blocks, int entries, int bodiesCrc, List<Column
         return new ChunkHead(length, blocks, entries, bodiesCrc, columns, others);
     }
 
-    /** @param offset where the chunk's range begins */
+    /**
+     * Serialises this head, including its checksum.
+     *
+     * @param offset the segment offset at which the chunk's range begins
+     */
     byte[] encode(long nonce, long offset) {
         ByteWriter out = new ByteWriter(USUAL_LENGTH).zeros(FIELDS);
         out.varint(length).varint(blocks).varint(entries).i32(bodiesCrc).varint(columns.size());
@@ -94,7 +109,10 @@ record ChunkHead(int length, int blocks, int entries, int bodiesCrc, List<Column
         return head.putInt(0, checksum(head.array(), out.size(), nonce, offset)).array();
     }
 
-    /** A chunk of another file, or from another place, has a wrong checksum. */
+    /**
+     * Returns the CRC32C of a head, mixed with the segment's nonce and the chunk's offset. A chunk from another file or
+     * offset therefore fails the check.
+     */
     private static int checksum(byte[] head, int length, long nonce, long offset) {
         return Frames.crc(head, OWN_LENGTH, length) ^ (int) (nonce + offset);
     }
@@ -105,7 +123,10 @@ record ChunkHead(int length, int blocks, int entries, int bodiesCrc, List<Column
         return new Placed(parse(in, offset), offset, columnsAt);
     }
 
-    /** Copies a head to the heap, and verifies its checksum. */
+    /**
+     * Copies the chunk head at {@code position} to the heap, verifies its checksum, and returns a reader at its first
+     * variable-length field.
+     */
     private static ByteReader checkedFields(RandomAccessBytes file, long position, long nonce, long offset)
             throws IOException {
         byte[] bytes = new byte[USUAL_LENGTH];
@@ -120,11 +141,11 @@ record ChunkHead(int length, int blocks, int entries, int bodiesCrc, List<Column
     }
 
     /**
-     * Finds one slot, and parses the head only that far. The {@code at} of the result counts from the start of the
-     * head.
+     * Finds one value's slot, parsing the chunk head only up to that slot. In the result, {@link ValueSlot#at} counts
+     * from the start of the head, not from the first slot.
      *
      * @param wanted the offset of the value's frame in the segment
-     * @return null if no slot begins there
+     * @return the slot, or null if no value frame begins at {@code wanted}
      */
     static @Nullable ValueSlot findSlot(RandomAccessBytes file, long position, long nonce, long offset, long wanted)
             throws IOException {
@@ -169,11 +190,13 @@ record ChunkHead(int length, int blocks, int entries, int bodiesCrc, List<Column
 
     private static List<Column> parseColumns(ByteReader in) throws CorruptionException {
         List<Column> columns = new ArrayList<>();
-        int room = BODIES_LENGTH_MAX;
-        for (int left = in.varint(ColumnWriter.COLUMNS, "number of columns"); left > 0; left--) {
-            int length = in.varint(room, "length of a column");
+        int remainingBytes = BODIES_LENGTH_MAX;
+        for (int remainingColumns = in.varint(ColumnWriter.COLUMNS, "number of columns");
+                remainingColumns > 0;
+                remainingColumns--) {
+            int length = in.varint(remainingBytes, "length of a column");
             columns.add(new Column(length, in.varint(length, "stored length of a column"), in.i32()));
-            room -= length;
+            remainingBytes -= length;
         }
         return columns;
     }
@@ -191,7 +214,10 @@ record ChunkHead(int length, int blocks, int entries, int bodiesCrc, List<Column
         return slots;
     }
 
-    /** Parses the rest of a slot's row, after its distance. */
+    /**
+     * Parses and validates the lengths that describe one slot. The caller has already read the distance that yields
+     * {@code start}, the value frame's offset.
+     */
     private static ValueSlot parseSlot(ByteReader in, long start, int at, long end) throws CorruptionException {
         int length = 8 * in.varint(LENGTH_MAX, "length of a value's frame");
         int rawAndSalt = in.varint(2 * LENGTH_MAX, "length of a value");

@@ -7,14 +7,15 @@ import io.blockdb.io.ReadableFile;
 import java.io.IOException;
 
 /**
- * Finds the chunks of a packed file by offset, height or sequence. The stored table repeats what the heads of the
- * chunks say. So if it is damaged or cut off, it is made again from them.
+ * The index of a compressed segment's chunks, which finds a chunk by segment offset, block height or sequence number.
+ * The stored table only repeats fields of the chunk heads, so it is rebuilt from them if it is corrupt or truncated.
  *
  * <p>Threading: immutable.
  */
 final class ChunkTable {
-    // For each chunk its start, and then the end of the last one. Heights and sequences are those of the next block
-    // that begins.
+    // Each array has the start of every chunk, followed by the end of the last one. Offsets are in the original
+    // segment, and positions in the file. Heights and sequences are those of the first block that begins in or after
+    // the chunk.
     private final long[] offsets;
     private final long[] positions;
     private final long[] heights;
@@ -38,7 +39,7 @@ final class ChunkTable {
         }
     }
 
-    /** Approximate heap that the table takes, in bytes. */
+    /** Returns the table's approximate heap size in bytes. */
     long memoryBytes() {
         return 4L * Long.BYTES * offsets.length;
     }
@@ -47,7 +48,11 @@ final class ChunkTable {
         rows.varint(head.length()).varint(storedLength).varint(head.blocks()).varint(head.entries());
     }
 
-    /** @throws CorruptionException if the stored table is damaged */
+    /**
+     * Reads and validates the chunk table that is stored in the file.
+     *
+     * @throws CorruptionException if the table is corrupt or truncated
+     */
     static ChunkTable read(ReadableFile file, PackedHeader header) throws IOException {
         PackedHeader.Fields fields = header.fields();
         if (file.size() < fields.copyAt()) {
@@ -64,7 +69,9 @@ final class ChunkTable {
         return table;
     }
 
-    /** The table of the chunks before the first damaged head. */
+    /**
+     * Rebuilds the table by scanning the chunk heads. The result covers only the chunks before the first corrupt head.
+     */
     static ChunkTable rebuild(ReadableFile file, PackedHeader header) throws IOException {
         ByteWriter rows = new ByteWriter(1 << 10);
         int count = 0;
@@ -79,7 +86,7 @@ final class ChunkTable {
                 offset += chunk.head().length();
             }
         } catch (CorruptionException endOfChunks) {
-            // Whoever reads the rest gets the failure.
+            // Stop at a corrupt chunk head. A later read beyond this point reports the corruption.
         }
         return new ChunkTable(header, count, Frames.reader(rows.toBytes()));
     }
@@ -112,22 +119,28 @@ final class ChunkTable {
                 && found.head().entries() == sequences[chunk + 1] - sequences[chunk];
     }
 
-    /** The chunk that has an offset; {@link #count} if it is behind the last one. */
+    /**
+     * Returns the index of the chunk that covers a segment offset, or {@link #count} if the offset is after the last
+     * chunk.
+     */
     int atOffset(long offset) {
         return lastUpTo(offsets, offset);
     }
 
-    /** The chunk in which the block of a height begins. */
+    /** Returns the index of the chunk in which the block at {@code height} begins. */
     int atHeight(long height) {
         return lastUpTo(heights, height);
     }
 
-    /** The chunk in which the block of a sequence begins. */
+    /** Returns the index of the chunk in which the block that contains {@code sequence} begins. */
     int atSequence(long sequence) {
         return lastUpTo(sequences, sequence);
     }
 
-    /** Keys repeat where no block begins. */
+    /**
+     * Returns the last index whose key is at most {@code key}, or 0 if there is none. Keys may repeat, because a chunk
+     * in which no block begins has the same height and sequence as its successor.
+     */
     private static int lastUpTo(long[] keys, long key) {
         int low = 0;
         for (int high = keys.length - 1; low < high; ) {

@@ -7,9 +7,10 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes finished chunks to a packed file, and then its table and headers. It does not sync.
+ * Writes encoded chunks to a compressed segment file, and finally the chunk table and both copies of the header. It
+ * does not sync the file.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 final class ChunkWriter {
     private static final int BUFFER_LENGTH = 256 << 10;
@@ -21,22 +22,32 @@ final class ChunkWriter {
     private int count;
     private long offset = Frames.SEGMENT_HEADER_LENGTH;
 
-    /** The position of the next byte. The buffer has those directly before it. */
+    /**
+     * The file position of the next byte to be appended. {@link #buffer} holds the unwritten bytes directly before it.
+     */
     private long position;
 
-    /** @param out null to only measure */
+    /**
+     * Creates a writer for an empty file.
+     *
+     * @param out the file, or null to only compute its length
+     * @param preface the original segment's header, followed by the Deflate dictionary
+     */
     ChunkWriter(@Nullable WritableFile out, byte[] preface) {
         this.out = out;
         this.preface = preface;
         this.position = (long) PackedHeader.LENGTH + preface.length;
     }
 
-    /** Where the range of the next chunk begins. */
+    /** Returns the offset in the original segment at which the next chunk begins. */
     long offset() {
         return offset;
     }
 
-    /** The head says how much of the two arrays counts. */
+    /**
+     * Appends a chunk: its head, columns and slots. The two arrays may be longer than the lengths that {@code head}
+     * states.
+     */
     void add(ChunkHead head, byte[] columns, byte[] slots) throws IOException {
         long start = position;
         byte[] encoded = head.encode(ByteBuffer.wrap(preface).getLong(Frames.SEGMENT_NONCE), offset);
@@ -48,7 +59,7 @@ final class ChunkWriter {
         count++;
     }
 
-    /** Returns the length of the file. */
+    /** Writes the chunk table and both copies of the header, and returns the file's length in bytes. */
     long finish() throws IOException {
         ByteWriter table = new ByteWriter(rows.size()).varint(count).bytes(rows.toBytes());
         long others = position + preface.length + PackedHeader.LENGTH;

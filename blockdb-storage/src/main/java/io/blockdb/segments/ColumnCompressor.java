@@ -4,26 +4,29 @@ import io.blockdb.base.ByteWriter;
 import java.util.zip.Deflater;
 
 /**
- * Compresses the columns of one packed file. Most of Deflate's time goes into the search for repeated strings, which
- * gains little in random keys or in values that LZ4 has already compressed. So a column gets Huffman coding alone while
- * samples show that this is about as small. Both results are ordinary Deflate streams.
+ * Compresses the columns of one segment's chunks with Deflate. Most of Deflate's time goes into the LZ77 search for
+ * repeated strings, which gains little on random keys or on values that LZ4 has already compressed. So a column gets
+ * only Huffman coding while samples show that the result is about as small. Both results are ordinary Deflate streams.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 final class ColumnCompressor implements AutoCloseable {
-    /** Shorter columns are always searched. */
+    /** Columns with fewer bytes than this always get full Deflate, including the search for repeated strings. */
     private static final int LENGTH_MIN = 8 << 10;
 
-    /** One chunk in this many is compressed in both ways. */
+    /**
+     * Each column is compressed both with full Deflate and with Huffman coding alone in one of this many chunks, to
+     * compare the sizes.
+     */
     private static final int SAMPLE_INTERVAL = 32;
 
-    /** The search is skipped if it saves less than this part. */
-    private static final int GAIN_PART = 16;
+    /** Huffman coding alone is used if its output is at most 1/16 larger than that of full Deflate. */
+    private static final int MIN_SAVING_DIVISOR = 16;
 
     private final Deflater searching = new Deflater(Deflater.DEFAULT_COMPRESSION, true);
     private final Deflater huffman = new Deflater(Deflater.BEST_SPEED, true);
 
-    // ---- For each column
+    // ---- Sampling state, indexed by column
     private final int[] chunks = new int[ColumnWriter.COLUMNS];
     private final boolean[] huffmanSuffices = new boolean[ColumnWriter.COLUMNS];
 
@@ -31,14 +34,17 @@ final class ColumnCompressor implements AutoCloseable {
         huffman.setStrategy(Deflater.HUFFMAN_ONLY);
     }
 
-    /** Appends the stored form of a column. */
+    /**
+     * Compresses the content of column number {@code column}, and appends it to {@code out}. Content that shrinks too
+     * little is appended unchanged.
+     */
     void compress(int column, ByteWriter content, ByteWriter out) {
         if (content.size() < LENGTH_MIN) {
             deflate(searching, content, out);
         } else if (chunks[column]++ % SAMPLE_INTERVAL == 0) {
             int searched = deflate(searching, content, out);
             int coded = skipSearch(column, content, new ByteWriter(content.size()));
-            huffmanSuffices[column] = coded <= searched + searched / GAIN_PART;
+            huffmanSuffices[column] = coded <= searched + searched / MIN_SAVING_DIVISOR;
         } else if (huffmanSuffices[column] && !hasRepeats(content)) {
             skipSearch(column, content, out);
         } else {
@@ -47,14 +53,17 @@ final class ColumnCompressor implements AutoCloseable {
     }
 
     /**
-     * All tables share the columns, so a chunk can be unlike the sample. LZ4 finds that out in a fraction of Deflate's
-     * time.
+     * Returns whether LZ4 finds enough repetition in a column to compress it, which takes a fraction of Deflate's time.
+     * A chunk can differ from the last sample, because all tables share the columns.
      */
     private static boolean hasRepeats(ByteWriter content) {
         return Lz4.compress(content.array(), 0, content.size(), new byte[Lz4.bound(content.size())], 0) > 0;
     }
 
-    /** Digests shrink only where values repeat, and never by Huffman coding. */
+    /**
+     * Appends a column with Huffman coding alone, and returns the number of bytes appended. The column of digests is
+     * copied unchanged, because Huffman coding never shrinks hashes.
+     */
     private int skipSearch(int column, ByteWriter content, ByteWriter out) {
         if (column != ColumnWriter.DIGESTS) {
             return deflate(huffman, content, out);
@@ -63,7 +72,7 @@ final class ColumnCompressor implements AutoCloseable {
         return content.size();
     }
 
-    /** Returns the number of bytes appended. */
+    /** Compresses {@code content} to {@code out}, and returns the number of bytes appended. */
     private static int deflate(Deflater deflater, ByteWriter content, ByteWriter out) {
         int start = out.size();
         Deflate.compress(deflater, Deflate.NO_DICTIONARY, content.array(), 0, content.size(), out);

@@ -18,17 +18,24 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the frames of a chunk's blocks from the columns of {@link ColumnWriter}, without the frames of values. It
- * trusts no number in them: whatever they hold, it ends with bytes or a {@link CorruptionException}, in bounded memory.
+ * Reconstructs the frames of a chunk's blocks, except their value frames, from the columns that {@link ColumnWriter}
+ * has produced. The columns are untrusted: for any input, it either returns bytes or throws
+ * {@link CorruptionException}, in bounded memory.
  *
- * <p>Threading: one thread, for one call.
+ * <p>Threading: not thread-safe. An instance serves one call of {@link #outline} or {@link #bodies}.
  */
-@SuppressWarnings("ByteBufferBackingArray") // Each buffer wraps a whole array.
+@SuppressWarnings("ByteBufferBackingArray") // Each ByteBuffer here wraps a whole array.
 final class ColumnReader {
-    /** A short frame is built as a full one first, which is longer by less than this. */
+    /**
+     * The extra bytes in the output buffer. A short frame is first built as a full frame, which is longer by less than
+     * this.
+     */
     private static final int SPARE_LENGTH = 256;
 
-    /** Every request id and every delete has it. */
+    /**
+     * The digest of an empty, unsalted value. It is precomputed because every delete and every request id's entry has
+     * it.
+     */
     private static final byte[] EMPTY_DIGEST =
             EntryLeaf.digest(new byte[0], new byte[0]).toBytes();
 
@@ -37,7 +44,7 @@ final class ColumnReader {
     private final FrameIndex.Start firstOfSegment;
     private final Column blocks;
 
-    // ---- Of the current block.
+    // ---- Fields of the block that is being reconstructed
     private final byte[] position = new byte[Position.LENGTH];
     private long offset;
     private long height;
@@ -70,7 +77,11 @@ final class ColumnReader {
 
     private record EntryColumns(Column entries, Column keys, Column values, Column digests) {}
 
-    /** @param blocks the first column */
+    /**
+     * Creates a reader for the chunk that begins at {@code start}.
+     *
+     * @param blocks the decompressed first column, which has the per-block fields
+     */
     ColumnReader(PackedHeader file, FrameIndex.Start start, byte[] blocks) throws CorruptionException {
         this.nonce = file.nonce();
         this.ledgerId = file.ledgerId();
@@ -83,7 +94,8 @@ final class ColumnReader {
     }
 
     /**
-     * The outline of the first block, or null if its root is not stored. A short frame has none that verify would see.
+     * Returns the header and authors of the chunk's first block, or null if its Merkle root is not stored. Also returns
+     * null for a short frame, because verification would not check a root that is stored for one.
      */
     @Nullable
     BlockOutline outline() throws CorruptionException {
@@ -103,9 +115,10 @@ final class ColumnReader {
     }
 
     /**
-     * The bodies of the chunk, at the start of an array that is a little longer.
+     * Reconstructs the chunk's bytes other than value frames. They are at the start of the returned array, which is
+     * slightly longer.
      *
-     * @param all the columns
+     * @param all the chunk's five decompressed columns
      */
     byte[] bodies(ChunkHead head, List<byte[]> all) throws CorruptionException {
         EntryColumns columns = new EntryColumns(
@@ -199,7 +212,10 @@ final class ColumnReader {
         previousHash = header.hash();
     }
 
-    /** Returns the root of the entries. */
+    /**
+     * Writes the leaf data of the current block's entries to {@code out}, and returns their Merkle root, which is
+     * computed unless it was stored.
+     */
     private Hash writeLeaves(EntryColumns columns, Column small, ByteBuffer out) throws CorruptionException {
         Hash root = storedRoot;
         byte[] hashes = new byte[root == null ? entryCount * Hash.LENGTH : 0];
@@ -241,7 +257,7 @@ final class ColumnReader {
         }
     }
 
-    /** Completes a full frame whose body ends at the buffer's position. */
+    /** Writes the head and the padding of the full frame at {@code start}, whose body ends at the buffer's position. */
     private void writeHead(ByteBuffer out, int start, int leafLength, int storedLength) {
         int end = out.position();
         out.position(start).putInt(Frames.MAGIC).putInt(0).putLong(nonce).putLong(offset);
@@ -256,8 +272,8 @@ final class ColumnReader {
     }
 
     /**
-     * Writes the short frame over the full one. Each byte moves towards the start, so none is overwritten before it is
-     * read.
+     * Converts the full frame at {@code start} to a short frame in place. Each byte moves towards the start, so none is
+     * overwritten before it is read.
      */
     private void shorten(ByteBuffer out, int start, int leaf, int leafLength, int valueLength) {
         out.position(start).put((byte) (Frames.SHORT_MARKER + out.get(leaf + Frames.LEAF_KIND)));

@@ -8,26 +8,33 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Splits the blocks of one chunk into columns, and leaves out every hash, checksum and length that {@link ColumnReader}
- * can compute. Small values stay as the commit has stored them, because LZ4 need not give the same bytes twice.
+ * Splits the blocks of one chunk of a compressed segment into columns, and omits every hash, checksum and length that
+ * {@link ColumnReader} can recompute. Inline values are kept exactly as the commit stored them, because LZ4 output need
+ * not be reproducible.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
-@SuppressWarnings("ByteBufferBackingArray") // Each buffer wraps a whole array.
+@SuppressWarnings("ByteBufferBackingArray") // Each ByteBuffer here wraps a whole array.
 final class ColumnWriter {
     static final int COLUMNS = 5;
 
-    /** The number of the column with the digests of framed values. */
+    /** The index of the column with the digests of the values that have their own frames. */
     static final int DIGESTS = 4;
 
-    /** The flags of a block. Stored on disk, never renumber. */
+    /**
+     * The block flag for LZ4-compressed inline values. This and the following flags are part of the file format, so
+     * they must never change.
+     */
     static final int LZ4 = 1;
 
     static final int SHORT = 2;
     static final int HAS_ROOT = 4;
     static final int NEW_POSITION = 8;
 
-    /** From this many entries on, the root costs few bytes for each, and saves a reader half of its hashing. */
+    /**
+     * The minimum number of entries for which a block's Merkle root is stored. It then costs few bytes per entry, and
+     * saves a reader half of its hashing.
+     */
     private static final int ENTRIES_FOR_ROOT = 16;
 
     private final ByteWriter blocks = new ByteWriter(1 << 10);
@@ -38,12 +45,19 @@ final class ColumnWriter {
     private final byte[] position = new byte[Position.LENGTH];
     private long timestamp;
 
-    /** The columns in their stored order; none if there is no block. */
+    /**
+     * Returns the uncompressed columns in the order in which they are stored, or an empty list if no block was added.
+     */
     List<ByteWriter> columns() {
         return blocks.size() == 0 ? List.of() : List.of(blocks, entries, keys, values, digests);
     }
 
-    /** @param frame the checked full frame of the next block, also if the segment has a short one */
+    /**
+     * Appends the next block's fields to the columns.
+     *
+     * @param frame the block's verified full frame, even if the segment stores a short one
+     * @param isShort whether the segment stores a short frame
+     */
     void add(BlockHeader header, ByteBuffer frame, boolean isShort) {
         if (blocks.size() == 0) {
             blocks.bytes(header.previousHash().toBytes());
@@ -71,7 +85,10 @@ final class ColumnWriter {
         values.bytes(frame.array(), smallAt, frame.getInt(Frames.SMALL_STORED_LENGTH));
     }
 
-    /** Returns where the leaf data begins. */
+    /**
+     * Delta-encodes the offsets of a block's value frames, and returns the offset in {@code frame} at which the leaf
+     * data begins.
+     */
     private int addValueOffsets(ByteBuffer frame) {
         int end = Frames.VALUE_OFFSETS + Integer.BYTES * frame.getInt(Frames.VALUE_COUNT);
         int before = 0;
@@ -82,7 +99,10 @@ final class ColumnWriter {
         return end;
     }
 
-    /** Returns where the leaf data ends. */
+    /**
+     * Adds the {@code count} entries whose leaf data begins at {@code first}, run-length encoding their authors.
+     * Returns the offset in {@code frame} at which the leaf data ends.
+     */
     private int addEntries(ByteBuffer frame, int first, long count) {
         int leaf = first;
         for (long left = count; left > 0; ) {
@@ -109,7 +129,8 @@ final class ColumnWriter {
         int valueLength = frame.getInt(leaf + Frames.LEAF_VALUE_LENGTH);
         long expiresAt = frame.getLong(leaf + Frames.LEAF_EXPIRES_AT);
         entries.i32(frame.getInt(leaf)).varint(key - table).varint(digest - key).varint(valueLength);
-        // Most entries that expire do so a fixed time after their block.
+        // Store a future expiry relative to the block's timestamp, marked by the low bit. Most entries that expire have
+        // a fixed time to live.
         entries.varint(expiresAt > timestamp ? 2 * (expiresAt - timestamp) + 1 : 2 * expiresAt);
         entries.bytes(frame.array(), table, key - table);
         keys.bytes(frame.array(), key, digest - key);

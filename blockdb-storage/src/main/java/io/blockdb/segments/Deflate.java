@@ -6,7 +6,10 @@ import java.util.zip.DataFormatException;
 import java.util.zip.Deflater;
 import java.util.zip.Inflater;
 
-/** Raw Deflate streams (RFC 1951). The caller owns the compressor or decompressor, and stores the checksum. */
+/**
+ * Compresses and decompresses raw Deflate streams (RFC 1951). The caller owns the {@link Deflater} or {@link Inflater},
+ * and must store its own checksum.
+ */
 final class Deflate {
     static final byte[] NO_DICTIONARY = {};
 
@@ -15,8 +18,8 @@ final class Deflate {
     private Deflate() {}
 
     /**
-     * Appends the stream, or the bytes themselves if it would save less than a sixteenth. Returns whether it is the
-     * stream.
+     * Appends the compressed bytes to {@code out} and returns true. If compression saves no more than 1/16, appends the
+     * original bytes instead and returns false.
      */
     static boolean compress(Deflater deflater, byte[] dictionary, byte[] source, int at, int length, ByteWriter out) {
         int start = out.size();
@@ -39,7 +42,8 @@ final class Deflate {
     }
 
     /**
-     * Fills {@code target} from {@code at} on. Returns the number of bytes, or -1 if the stream is invalid or too long.
+     * Decompresses {@code stream} into {@code target} from {@code at} on. Returns the number of bytes produced, or -1
+     * if the stream is invalid, does not fit, or is followed by further bytes.
      */
     static int expand(Inflater inflater, byte[] dictionary, ByteBuffer stream, byte[] target, int at) {
         inflater.reset();
@@ -49,7 +53,7 @@ final class Deflate {
         inflater.setInput(stream);
         try {
             int length = inflater.inflate(target, at, target.length - at);
-            // With a full target, the decompressor may not have seen the end yet.
+            // If the target is exactly full, the inflater may not have reached the stream's end marker yet.
             boolean ended = inflater.finished() || (inflater.inflate(new byte[1]) == 0 && inflater.finished());
             return ended && !stream.hasRemaining() ? length : -1;
         } catch (DataFormatException invalid) {

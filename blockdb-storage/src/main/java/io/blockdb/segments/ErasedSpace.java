@@ -13,24 +13,30 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How many bytes of erased values each segment still stores, at most. The file {@code ledger/ERASED} keeps this hint:
- * magic, CRC32C of the rest, and pairs of segment and bytes. If it is missing or damaged, all segments are measured
- * again.
+ * Tracks an upper bound on the bytes that erased values still occupy in each segment, as a hint for space reclamation.
+ * It is persisted in {@code ledger/ERASED}: a magic, the CRC32C of the rest, and pairs of segment number and byte
+ * count. If that file is missing or corrupt, all segments count as {@link #UNKNOWN} and are measured again.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class ErasedSpace {
-    /** Stands for a segment that was not measured. It is more than any segment has, also after additions. */
+    /**
+     * The byte count of a segment that has not been measured. It exceeds any real count, and additions to it do not
+     * overflow.
+     */
     public static final long UNKNOWN = Long.MAX_VALUE / 2;
 
-    /** "BDBE", with version 1 in the second half. Stored on disk, never change. */
+    /** The first eight bytes of the file: "BDBE" and version 1. Part of the file format, so it must never change. */
     private static final long MAGIC = 0x4244424500000001L;
 
     private static final String NAME = "ERASED";
     private static final int PAIRS_AT = 12;
     private static final int PAIR_LENGTH = 16;
 
-    /** Enough for a million segments with erased values. */
+    /**
+     * The maximum number of bytes that {@link #isCorrupt} reads, which is enough for a million segments with erased
+     * values.
+     */
     private static final int LENGTH_MAX = PAIRS_AT + (PAIR_LENGTH << 20);
 
     private final FileSystem fileSystem;
@@ -39,14 +45,18 @@ public final class ErasedSpace {
     private @Nullable SortedMap<Long, Long> bytes;
     private boolean changed;
 
-    /** Reads nothing yet. */
+    /**
+     * Creates a tracker that loads its file on first use.
+     *
+     * @param segments supplies the number of the ledger's last segment
+     */
     public ErasedSpace(FileSystem fileSystem, Path directory, LongSupplier segments) {
         this.fileSystem = fileSystem;
         this.directory = directory;
         this.segments = segments;
     }
 
-    /** Whether the file exists in a ledger's directory, and has a wrong magic or checksum. */
+    /** Returns whether a ledger directory has an {@code ERASED} file with a wrong magic, checksum or length. */
     public static boolean isCorrupt(FileSystem fileSystem, Path directory) throws IOException {
         Path file = directory.resolve(NAME);
         if (!fileSystem.exists(file)) {
@@ -58,26 +68,32 @@ public final class ErasedSpace {
         }
     }
 
-    /** A copy of the numbers that are not zero. */
+    /** Returns a copy of the non-zero counts of erased bytes, by segment number. */
     public synchronized SortedMap<Long, Long> bySegment() throws IOException {
         return new TreeMap<>(loaded());
     }
 
-    /** The number of one segment. */
+    /**
+     * Returns an upper bound on the erased bytes in a segment, which is at least {@link #UNKNOWN} if the segment has
+     * not been measured.
+     */
     public synchronized long of(long segment) throws IOException {
         return loaded().getOrDefault(segment, 0L);
     }
 
-    /** Changes the number of a segment, in memory. */
+    /**
+     * Adds {@code difference}, which may be negative, to a segment's count of erased bytes. {@link #save} persists the
+     * change.
+     */
     public synchronized void add(long segment, long difference) throws IOException {
-        // Two threads may take the same bytes off.
+        // Clamp at 0, because two threads may subtract the same bytes.
         long sum = Math.max(0, of(segment) + difference);
         changed |= sum < UNKNOWN;
         loaded().put(segment, sum);
         loaded().remove(segment, 0L);
     }
 
-    /** Makes the changes durable. */
+    /** Atomically rewrites the {@code ERASED} file, if any count has changed. */
     public synchronized void save() throws IOException {
         if (changed) {
             byte[] content = encode(loaded()).array();
@@ -94,7 +110,10 @@ public final class ErasedSpace {
         return out.putInt(8, ThinFormat.crc(out, PAIRS_AT, out.capacity())).rewind();
     }
 
-    /** The pairs, without any check. They are valid if encoding them gives the same bytes. */
+    /**
+     * Parses the pairs of segment number and byte count without validating them. The file is valid if encoding the
+     * result reproduces it.
+     */
     private static SortedMap<Long, Long> decode(ByteBuffer stored) {
         SortedMap<Long, Long> found = new TreeMap<>();
         for (int at = PAIRS_AT; at + PAIR_LENGTH <= stored.capacity(); at += PAIR_LENGTH) {

@@ -5,33 +5,36 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The offsets of some frames of a segment, about one for every {@value #INTERVAL} bytes. The index is filled as blocks
- * are appended or read, in any order. It takes about 1/3000 of the size of the segment. {@link FrameIndexFile} stores
- * it.
+ * A sparse index of one segment, which maps block heights and sequence numbers to frame offsets. It has about one entry
+ * per {@value #INTERVAL} bytes, and takes about 1/3000 of the segment's size. Entries are added in any order, as blocks
+ * are appended or read. {@link FrameIndexFile} persists it.
  *
- * <p>Threading: any thread; readers take no lock.
+ * <p>Threading: thread-safe. Readers take no lock.
  */
 public final class FrameIndex {
-    /** The least distance of two frames in the index, in bytes. */
+    /** The minimum distance in bytes between two indexed frames. */
     public static final int INTERVAL = 64 << 10;
 
-    /** The heap of an index without frames. */
+    /** The approximate heap size in bytes of an index without entries. */
     private static final int OVERHEAD_BYTES = 200;
 
-    /** Replaced as a whole, never modified. */
+    /** The index entries. They are copy-on-write, so readers need no lock. */
     private volatile Frames frames;
 
     /**
      * A frame from which a search can start: the height and first sequence of its block, and its offset in the segment.
      */
     public record Start(long height, long sequence, long offset) {
-        /** Whether a segment can have this frame before another one. */
+        /**
+         * Returns whether this frame can precede {@code other} in a segment: its height, sequence and offset must all
+         * be smaller.
+         */
         boolean isBefore(Start other) {
             return height < other.height && sequence < other.sequence && offset < other.offset;
         }
     }
 
-    /** Frames in order, starting with the first frame of the segment. */
+    /** The index entries as parallel arrays in ascending order. The first entry is the segment's first frame. */
     private record Frames(long[] heights, long[] sequences, long[] offsets) {
         Start at(int index) {
             return new Start(heights[index], sequences[index], offsets[index]);
@@ -46,17 +49,21 @@ public final class FrameIndex {
             return found >= 0 ? found : -found - 2;
         }
 
-        /** Whether the frame is far enough from its neighbours in the index to be added. */
+        /** Returns whether a frame at {@code offset} is far enough from the neighbouring entries to be added. */
         boolean isMissing(long offset) {
             long last = offsets[offsets.length - 1];
             if (offset >= last) {
-                return offset - last >= INTERVAL; // The usual case: walks call this for each frame.
+                return offset - last
+                        >= INTERVAL; // The common case, because sequential scans call this for every frame.
             }
             int before = floorIndex(offsets, offset);
             return offset - offsets[before] >= INTERVAL && offsets[before + 1] - offset >= INTERVAL;
         }
 
-        /** The frames with one more. A neighbour from a wrong file may contradict it; then nothing is added. */
+        /**
+         * Returns a copy with {@code frame} inserted. Returns this object instead if a neighbouring entry contradicts
+         * the frame, which a wrong index file can cause.
+         */
         Frames with(Start frame) {
             int at = floorIndex(offsets, frame.offset) + 1;
             if (!at(at - 1).isBefore(frame) || (at < offsets.length && !frame.isBefore(at(at)))) {
@@ -76,7 +83,11 @@ public final class FrameIndex {
         }
     }
 
-    /** @param known frames in order, starting with the first frame of the segment */
+    /**
+     * Creates an index with initial entries.
+     *
+     * @param known the entries in ascending order, starting with the segment's first frame
+     */
     public FrameIndex(List<Start> known) {
         this.frames = new Frames(
                 known.stream().mapToLong(Start::height).toArray(),
@@ -84,7 +95,7 @@ public final class FrameIndex {
                 known.stream().mapToLong(Start::offset).toArray());
     }
 
-    /** Adds a frame of the segment, if it is far enough from those in the index. */
+    /** Adds an entry for a frame, unless an indexed frame is less than {@link #INTERVAL} bytes away. */
     public void note(long height, long firstSequence, long offset) {
         if (frames.isMissing(offset)) {
             synchronized (this) {
@@ -95,19 +106,19 @@ public final class FrameIndex {
         }
     }
 
-    /** The last indexed frame at or before a height of the segment. */
+    /** Returns the last indexed frame whose block height is at most {@code height}. */
     public Start atHeight(long height) {
         Frames current = frames;
         return current.floor(current.heights, height);
     }
 
-    /** The last indexed frame whose first sequence is at or before a sequence of the segment. */
+    /** Returns the last indexed frame whose first sequence number is at most {@code sequence}. */
     public Start atSequence(long sequence) {
         Frames current = frames;
         return current.floor(current.sequences, sequence);
     }
 
-    /** The indexed frames below a height, in order. */
+    /** Returns the indexed frames of the blocks below {@code height}, in ascending order. */
     public List<Start> below(long height) {
         Frames current = frames;
         return IntStream.rangeClosed(0, Frames.floorIndex(current.heights, height - 1))
@@ -115,7 +126,7 @@ public final class FrameIndex {
                 .toList();
     }
 
-    /** Approximate heap that the index takes, in bytes. */
+    /** Returns the index's approximate heap size in bytes. */
     public long memoryBytes() {
         return OVERHEAD_BYTES + 3L * Long.BYTES * frames.offsets.length;
     }

@@ -10,33 +10,34 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the stored frame indexes with the frames that a reader of the ledger finds. Every frame in a file must
- * exist. A file may lack any frame, and may be missing. Each file is reported once, with its first wrong place.
+ * Verifies the frame index files against the frames that a sequential scan of the ledger finds. Every entry in a file
+ * must match a real frame, but a file may omit frames or be missing altogether. Each wrong file is reported once, at
+ * its first error.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class FrameIndexAudit {
     private final FileSystem fileSystem;
     private final Path ledger;
     private final List<CorruptionException> findings = new ArrayList<>();
 
-    /** The files of the current segment that have been right so far. */
+    /** The comparisons with the current segment's index files that have found no error so far. */
     private final List<Comparison> comparisons = new ArrayList<>();
 
     private boolean lastWasRead;
-    private @Nullable Comparison ofLast;
+    private @Nullable Comparison lastFileComparison;
 
-    /** Says whether the frame that was just read is the one that a file names. */
+    /** Tests whether the frame that was just read has the height and first sequence of an index entry. */
     @FunctionalInterface
     public interface FrameCheck {
-        boolean isFrame(Start named) throws IOException;
+        boolean isFrame(Start indexed) throws IOException;
     }
 
     private static final class Comparison {
         final FrameIndexFile file;
         final FrameIndexFile.Content content;
 
-        /** The position of the first frame that was not compared yet. */
+        /** The index in the file's list of the first entry that has not been compared yet. */
         int next;
 
         Comparison(FrameIndexFile file, FrameIndexFile.Content content) {
@@ -49,25 +50,29 @@ public final class FrameIndexAudit {
         }
     }
 
-    /** @param ledger the directory of the segments */
+    /**
+     * Creates an audit of the frame index files that belong to a ledger.
+     *
+     * @param ledger the directory of the segments
+     */
     public FrameIndexAudit(FileSystem fileSystem, Path ledger) {
         this.fileSystem = fileSystem;
         this.ledger = ledger;
     }
 
     /**
-     * Begins a segment.
+     * Starts comparing a segment with its index files, and checks that they belong to it.
      *
-     * @param first its first frame
-     * @param from the offset at which the reader starts
+     * @param first the segment's first frame
+     * @param from the offset at which the scan starts. Index entries before it are not compared
      */
     public void begin(long segment, long nonce, Start first, long from) throws IOException {
         comparisons.clear();
         if (!lastWasRead) {
             lastWasRead = true;
-            ofLast = read(FrameIndexFile.LAST);
+            lastFileComparison = read(FrameIndexFile.LAST);
         }
-        for (Comparison each : new Comparison[] {read(segment), ofLast}) {
+        for (Comparison each : new Comparison[] {read(segment), lastFileComparison}) {
             if (each == null || each.content.segment() != segment) {
                 continue;
             }
@@ -94,13 +99,13 @@ public final class FrameIndexAudit {
         }
     }
 
-    /** Takes the next frame of the segment. */
+    /** Compares the scan's next frame, at {@code offset}, with the index entries up to that offset. */
     public void frame(long offset, FrameCheck check) throws IOException {
         for (int i = comparisons.size() - 1; i >= 0; i--) {
             Comparison each = comparisons.get(i);
             if (each.hasFrameUpTo(offset)) {
-                Start named = each.content.frames().get(each.next);
-                if (named.offset() == offset && check.isFrame(named)) {
+                Start indexed = each.content.frames().get(each.next);
+                if (indexed.offset() == offset && check.isFrame(indexed)) {
                     each.next++;
                 } else {
                     findings.add(each.file.wrongFrame(each.content, each.next));
@@ -110,17 +115,20 @@ public final class FrameIndexAudit {
         }
     }
 
-    /** Takes the seal of the segment. No frame follows it. */
+    /** Ends the current segment at its seal. Any remaining index entry is reported, because no frame follows a seal. */
     public void seal() throws IOException {
-        frame(Long.MAX_VALUE, named -> false);
+        frame(Long.MAX_VALUE, indexed -> false);
     }
 
-    /** Gives up the rest of a segment that is damaged. Its files may well be right. */
+    /**
+     * Stops comparing the current segment, because it is corrupt. Its index files may still be correct, so they are not
+     * reported.
+     */
     public void skipSegment() {
         comparisons.clear();
     }
 
-    /** What is wrong with the files that were compared so far. */
+    /** Returns the errors found in index files so far. */
     public List<CorruptionException> findings() {
         return List.copyOf(findings);
     }

@@ -15,9 +15,9 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stored {@link FrameIndex}: {@code index/frames/N} for the sealed segment N, and {@code index/frames/LAST} for the
- * synced part of the segment that was the last one when the file was written. The files are disposable, hold no keys or
- * values, and are replaced as a whole. All numbers are big-endian.
+ * The file that persists a {@link FrameIndex}. {@code index/frames/N} covers the sealed segment N.
+ * {@code index/frames/LAST} covers the synced part of the segment that was the last one when the file was written. The
+ * files can be deleted safely, contain no keys or values, and are replaced atomically. All numbers are big-endian.
  *
  * <pre>
  *    0  8  magic "BLOCKDBX"
@@ -28,16 +28,16 @@ import org.jspecify.annotations.Nullable;
  *   32  .  for each frame, in order: height, first sequence and offset, 8 bytes each
  * </pre>
  *
- * <p>Threading: any thread, but one writer at a time.
+ * <p>Threading: thread-safe, but only one thread at a time may write.
  */
 public final class FrameIndexFile {
-    /** The directory of the files, relative to the data directory. */
+    /** The directory of the frame index files, relative to the data directory. */
     public static final String DIRECTORY = "index/frames/";
 
-    /** Stands for the file {@code LAST} where a segment's number is expected. */
+    /** The pseudo segment number that selects the file {@code LAST}, the index of the unsealed segment. */
     public static final long LAST = 0;
 
-    /** Stored on disk, never change. */
+    /** The first eight bytes of the file, "BLOCKDBX". Part of the file format, so it must never change. */
     private static final long MAGIC = 0x424c4f434b444258L;
 
     private static final int VERSION = 1;
@@ -46,10 +46,13 @@ public final class FrameIndexFile {
     private static final int FRAMES_AT = 32;
     private static final int FRAME_LENGTH = 24;
 
-    /** Enough for a segment of 40 GB. A longer file is not read into the heap. */
+    /**
+     * The maximum file length in bytes, which is enough for a segment of 40 GB. A longer file is rejected without being
+     * read.
+     */
     private static final int LENGTH_MAX = 16 << 20;
 
-    /** Keeps the sums of offsets and lengths from overflowing. */
+    /** The largest accepted frame offset. The limit keeps sums of offsets and lengths from overflowing. */
     private static final long OFFSET_MAX = 1L << 53;
 
     private final FileSystem fileSystem;
@@ -57,15 +60,17 @@ public final class FrameIndexFile {
     private final long number;
 
     /**
-     * What a file says.
+     * The decoded content of an index file: the number and nonce of its segment, and the index entries.
      *
-     * @param frames in order; at least one
+     * @param frames the entries in ascending order; at least one
      */
     public record Content(long segment, long nonce, List<Start> frames) {}
 
     /**
+     * Refers to one index file, without accessing it.
+     *
      * @param ledger the directory of the segments
-     * @param number of a segment, or {@link #LAST}
+     * @param number the segment's number, or {@link #LAST}
      */
     public FrameIndexFile(FileSystem fileSystem, Path ledger, long number) {
         this.fileSystem = fileSystem;
@@ -73,7 +78,7 @@ public final class FrameIndexFile {
         this.number = number;
     }
 
-    /** The numbers of the segments that have a file of their own. */
+    /** Returns the numbers of the sealed segments that have an index file. */
     public static LongStream segments(FileSystem fileSystem, Path ledger) throws IOException {
         Path directory = ledger.resolveSibling(DIRECTORY);
         List<String> names = fileSystem.exists(directory) ? fileSystem.list(directory) : List.of();
@@ -85,17 +90,17 @@ public final class FrameIndexFile {
     }
 
     /**
-     * Reads the file; null if there is none.
+     * Reads and validates the index file, or returns null if it does not exist.
      *
-     * @param uncached whether to read from the disk and not from the system's cache
-     * @throws CorruptionException if it is damaged, has another version, or was renamed
+     * @param uncached whether to bypass the page cache
+     * @throws CorruptionException if the file is corrupt, has another version, or has the name of another segment
      */
     public @Nullable Content read(boolean uncached) throws IOException {
         Path path = directory.resolve(name());
         try (ReadableFile file = uncached ? fileSystem.openUncached(path) : fileSystem.openForReading(path)) {
             long size = file.size();
             if (size <= FRAMES_AT || size > LENGTH_MAX || (size - FRAMES_AT) % FRAME_LENGTH != 0) {
-                throw damage(0, "expected a header and whole frames, found " + size + " bytes");
+                throw corruption(0, "expected a header and whole frames, found " + size + " bytes");
             }
             return parse(ThinFormat.readPadded(file, 0, (int) size).rewind());
         } catch (NoSuchFileException none) {
@@ -109,7 +114,7 @@ public final class FrameIndexFile {
         expect("version", VERSION_AT, VERSION, in.getInt());
         long segment = in.getLong();
         if (number != LAST && segment != number) {
-            throw damage(0, "expected the frames of segment " + number + ", found those of " + segment);
+            throw corruption(0, "expected the frames of segment " + number + ", found those of " + segment);
         }
         long nonce = in.getLong();
         List<Start> frames = new ArrayList<>();
@@ -117,7 +122,7 @@ public final class FrameIndexFile {
         while (in.hasRemaining()) {
             Start frame = new Start(in.getLong(), in.getLong(), in.getLong());
             if (!before.isBefore(frame) || frame.offset() > OFFSET_MAX) {
-                throw damage(in.position() - FRAME_LENGTH, "expected a frame after " + before + ", found " + frame);
+                throw corruption(in.position() - FRAME_LENGTH, "expected a frame after " + before + ", found " + frame);
             }
             frames.add(frame);
             before = frame;
@@ -127,7 +132,7 @@ public final class FrameIndexFile {
 
     private void expect(String what, int offset, long expected, long found) throws CorruptionException {
         if (expected != found) {
-            throw damage(offset, what + " mismatch: expected %x, found %x".formatted(expected, found));
+            throw corruption(offset, what + " mismatch: expected %x, found %x".formatted(expected, found));
         }
     }
 
@@ -135,28 +140,34 @@ public final class FrameIndexFile {
         return ThinFormat.crc(bytes, VERSION_AT, bytes.capacity());
     }
 
-    /** Checks that the content describes the segment with this nonce and first frame. No message shows a nonce. */
+    /**
+     * Checks that {@code content} indexes the segment with this nonce and first frame. The error message omits the
+     * nonce, which must stay secret.
+     */
     public void checkOwner(Content content, long nonce, Start first) throws CorruptionException {
         if (content.nonce != nonce || !content.frames.get(0).equals(first)) {
-            throw damage(0, "the file was made for segment " + content.segment + " of another ledger or member");
+            throw corruption(0, "the file was made for segment " + content.segment + " of another ledger or member");
         }
     }
 
-    /** Reports that the segment lacks the frame at a position of the content. */
+    /**
+     * Creates the exception for entry number {@code position} of {@code content}, which matches no frame of the
+     * segment.
+     */
     public CorruptionException wrongFrame(Content content, int position) {
         Start frame = content.frames.get(position);
-        return damage(
+        return corruption(
                 FRAMES_AT + (long) position * FRAME_LENGTH,
                 "expected block %s with first sequence %s at offset %s of segment %s, found no such block"
                         .formatted(frame.height(), frame.sequence(), frame.offset(), content.segment));
     }
 
-    private CorruptionException damage(long offset, String reason) {
+    private CorruptionException corruption(long offset, String reason) {
         return new CorruptionException(
                 DIRECTORY + name(), offset, 0, reason + ". No answer depends on this frame index: delete it");
     }
 
-    /** Replaces the file. */
+    /** Atomically creates or replaces the index file. */
     public void write(Content content) throws IOException {
         ByteBuffer out = ByteBuffer.allocate(FRAMES_AT + FRAME_LENGTH * content.frames.size());
         out.putLong(MAGIC).putInt(0).putInt(VERSION).putLong(content.segment).putLong(content.nonce);
@@ -167,7 +178,7 @@ public final class FrameIndexFile {
         AtomicFileWriter.write(fileSystem, directory, name(), name() + ".tmp", out.array(), out.capacity());
     }
 
-    /** Deletes the file for good, if it exists. */
+    /** Deletes the index file if it exists, and makes the deletion durable. */
     public void delete() throws IOException {
         Path path = directory.resolve(name());
         if (fileSystem.exists(path)) {

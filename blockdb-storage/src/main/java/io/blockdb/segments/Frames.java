@@ -6,8 +6,9 @@ import io.blockdb.proof.BlockHeader;
 import java.util.zip.CRC32C;
 
 /**
- * The places of fields in the frames that a packed file can stand for. The package {@code ledger} defines the frames.
- * These numbers belong to the packed format, so they stay as they are when a later release writes other frames.
+ * The field offsets of the segment header and frames that a compressed segment reproduces. The package {@code ledger}
+ * defines those formats. The constants are duplicated here because they are part of the compressed format, which must
+ * not change when a later release writes other frames.
  */
 final class Frames {
     static final int SEGMENT_HEADER_LENGTH = 96;
@@ -16,7 +17,7 @@ final class Frames {
     static final int SEGMENT_SEQUENCE = 40;
     static final int SEGMENT_LEDGER_ID = 80;
 
-    // ---- A full frame
+    // ---- Constants and field offsets of a full frame
     static final int MAGIC = 0x42444246;
     static final int VERSION = 1;
     static final int DURABLE_BLOCKS = 32;
@@ -30,10 +31,10 @@ final class Frames {
     static final int HEAD_LENGTH = 104;
     static final int VALUE_OFFSETS = HEAD_LENGTH + BlockHeader.LENGTH;
 
-    // ---- A short frame
+    // ---- The first byte of a short frame, before the entry's kind is added
     static final int SHORT_MARKER = 0xb0;
 
-    // ---- Leaf data
+    // ---- Field offsets in an entry's leaf data
     static final int LEAF_KIND = 1;
     static final int LEAF_SALT_LENGTH = 2;
     static final int LEAF_AUTHOR_LENGTH = 4;
@@ -43,7 +44,7 @@ final class Frames {
     static final int LEAF_EXPIRES_AT = 16;
     static final int LEAF_AUTHOR = 24;
 
-    // ---- The frame of a value
+    // ---- Field offsets and states of a value frame
     static final int VALUE_STORED_LENGTH = 4;
     static final int VALUE_RAW_LENGTH = 8;
     static final int VALUE_STATE = 12;
@@ -61,7 +62,10 @@ final class Frames {
         return (int) crc.getValue();
     }
 
-    /** Creates the exception for a part of a packed file. {@link PackedFile} adds the name and the place. */
+    /**
+     * Creates a {@link CorruptionException} for a part of a compressed file, without a location. {@link PackedFile}
+     * adds the file name and offset.
+     */
     static CorruptionException damage(String reason) {
         return new CorruptionException("", 0, 0, reason);
     }

@@ -7,35 +7,39 @@ import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.lz4.LZ4SafeDecompressor;
 
 /**
- * LZ4 compression of blocks. Data that does not shrink by at least an eighth is stored uncompressed. Works only on heap
- * arrays.
+ * Compresses and decompresses byte arrays in LZ4's block format. Data that does not shrink by at least an eighth is
+ * left for the caller to store uncompressed.
  */
 public final class Lz4 {
     /**
-     * Shorter input is not compressed. That would save a few dozen bytes, but calling
-     * the native code takes a tenth of the time of a commit with one small value.
+     * Input with fewer bytes than this is not compressed. Compression would save a few dozen bytes, but the native call
+     * takes a tenth of the time of a commit with one small value.
      */
     private static final int LENGTH_MIN = 256;
 
     private Lz4() {}
 
-    /** Loads the native library at the first use. */
+    /** A lazy holder, so that the native LZ4 library is loaded only on first use. */
     private static final class Codec {
         static final LZ4Compressor COMPRESSOR = LZ4Factory.fastestInstance().fastCompressor();
         static final LZ4SafeDecompressor DECOMPRESSOR =
                 LZ4Factory.fastestInstance().safeDecompressor();
     }
 
-    /** The space that {@link #compress} needs for {@code length} bytes. Incompressible data grows a little. */
+    /**
+     * Returns the output space in bytes that {@link #compress} needs for {@code length} bytes. Incompressible data
+     * grows slightly.
+     */
     public static int bound(int length) {
         return length + length / 255 + 16;
     }
 
     /**
-     * Compresses into {@code target}, which has {@link #bound} bytes of room at {@code targetAt}.
+     * Compresses {@code length} bytes of {@code source} into {@code target}, which must have {@link #bound} bytes of
+     * space at {@code targetAt}.
      *
-     * @return the compressed length, or 0 if compression saves too little; the content of {@code target} is then
-     *     undefined
+     * @return the compressed length, or 0 if the input is too short or shrinks too little. The content of
+     *     {@code target} is then undefined
      */
     public static int compress(byte[] source, int at, int length, byte[] target, int targetAt) {
         if (length < LENGTH_MIN) {
@@ -45,7 +49,12 @@ public final class Lz4 {
         return compressed <= length - length / 8 ? compressed : 0;
     }
 
-    /** Decompresses to exactly {@code rawLength} bytes. */
+    /**
+     * Decompresses {@code storedLength} bytes into a new array. {@code file} and {@code offset} are only for error
+     * messages.
+     *
+     * @throws CorruptionException if the data is invalid, or does not yield exactly {@code rawLength} bytes
+     */
     public static byte[] decompress(String file, long offset, byte[] source, int at, int storedLength, int rawLength)
             throws CorruptionException {
         byte[] raw = new byte[rawLength];

@@ -16,19 +16,21 @@ import java.util.zip.Inflater;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a packed file as the segment that it was made from, byte for byte. docs/internals/formats.md defines the file.
+ * Reads a compressed ("packed") segment file as the original segment, byte for byte. docs/internals/formats.md defines
+ * the format.
  *
- * <p>A damaged slot makes one value unknown, a damaged column the bodies of its chunk, and a damaged head the whole
- * chunk. Damage of one header or of the table costs nothing, and {@link #checkSpareParts} finds it.
+ * <p>Corrupt ranges read as {@link SegmentLayout#UNKNOWN}. A corrupt slot loses one value, a corrupt column loses its
+ * chunk's bytes other than value frames, and a corrupt chunk head loses the whole chunk. Corruption of one header copy
+ * or of the chunk table loses nothing, and {@link #checkSpareParts} detects it.
  *
- * <p>Threading: as the file that it reads.
+ * <p>Threading: thread-safe if the underlying file is.
  */
 final class PackedFile implements SegmentLayout {
     private final ReadableFile file;
     private final PackedHeader header;
     private final UnpackedChunks cache;
 
-    /** Has at most one entry: the table of chunks, with the key 0. */
+    /** Caches the chunk table as its only entry, under the key 0, so that the process-wide cache pool can evict it. */
     private final Cache<Long, ChunkTable> table = new Cache<>(CachePool.PROCESS, Long.MAX_VALUE);
 
     private volatile ChunkHead.@Nullable Placed lastHead;
@@ -49,7 +51,7 @@ final class PackedFile implements SegmentLayout {
         return header.fields().fileSize();
     }
 
-    /** Frees what the caches have of this file, which is being closed. */
+    /** Releases this file's cached chunk table and decompressed chunks. Called when the file is closed. */
     void release() {
         table.close();
         cache.forget(this);
@@ -83,7 +85,7 @@ final class PackedFile implements SegmentLayout {
 
     // ---- Reading
 
-    /** One call of {@link #read}. */
+    /** The state of one call of {@link #read}, which assembles a range of the original segment from chunks. */
     private final class Read {
         private final long offset;
         private final byte[] target;
@@ -91,7 +93,7 @@ final class PackedFile implements SegmentLayout {
         private final long needed;
         private final long limit;
         private long next;
-        private @Nullable CorruptionException damage;
+        private @Nullable CorruptionException corruption;
 
         Read(long offset, byte[] target, int at, int least, int most) {
             this.offset = offset;
@@ -120,7 +122,8 @@ final class PackedFile implements SegmentLayout {
 
         private void readChunk(int number, ChunkHead.Placed chunk) throws IOException {
             List<ValueSlot> slots = chunk.head().slots();
-            // The offset at which the bodies would begin if the values before the current place were not between them.
+            // The segment offset that corresponds to index 0 of the chunk's bodies. The bodies omit value frames, so it
+            // advances by the length of each value frame that is passed.
             long origin = chunk.offset();
             int first = 0;
             for (; first < slots.size() && slots.get(first).end() <= next; first++) {
@@ -142,7 +145,10 @@ final class PackedFile implements SegmentLayout {
                             : chunk.offset() + chunk.head().length());
         }
 
-        /** Takes some slots, and the bodies before each. Returns the new origin. */
+        /**
+         * Copies the value frames of consecutive slots to the target, together with the body bytes before each. Returns
+         * {@code firstOrigin} plus the lengths of those frames.
+         */
         private long readThrough(List<ValueSlot> slots, int number, ChunkHead.Placed chunk, long firstOrigin)
                 throws IOException {
             int from = slots.get(0).at();
@@ -179,7 +185,11 @@ final class PackedFile implements SegmentLayout {
             }
         }
 
-        /** @param origin the offset for which the first of the bytes stands */
+        /**
+         * Copies {@code bytes} to the target, from the read's current segment offset up to {@code end}.
+         *
+         * @param origin the segment offset that corresponds to {@code bytes[0]}
+         */
         private void take(byte[] bytes, long origin, long end) {
             int count = (int) (Math.min(limit, end) - next);
             System.arraycopy(bytes, (int) (next - origin), target, at + (int) (next - offset), count);
@@ -190,7 +200,7 @@ final class PackedFile implements SegmentLayout {
             int from = at + (int) (next - offset);
             next = Math.min(limit, end);
             Arrays.fill(target, from, at + (int) (next - offset), UNKNOWN);
-            damage = cause;
+            corruption = cause;
         }
     }
 
@@ -200,11 +210,11 @@ final class PackedFile implements SegmentLayout {
     }
 
     /**
-     * The frame of one value. It reads only the head of the chunk and the slot, verifies both checksums on heap copies,
-     * and caches nothing.
+     * Reconstructs the value frame at a segment offset. Reads only the chunk's head and the value's slot, verifies both
+     * checksums on heap copies, and caches neither.
      *
-     * @param source the bytes of this file
-     * @return null if anything is wrong, which {@link #read} then diagnoses
+     * @param source supplies the bytes of this file, for example from a memory map
+     * @return the frame, or null if anything is wrong, which {@link #read} can then diagnose
      */
     byte @Nullable [] valueFrame(RandomAccessBytes source, long offset) throws IOException {
         ChunkTable chunks = table();
@@ -228,7 +238,7 @@ final class PackedFile implements SegmentLayout {
         }
     }
 
-    /** As {@link #valueFrame(RandomAccessBytes, long)}, with system calls. */
+    /** Reconstructs the value frame at a segment offset with positional reads, or returns null if anything is wrong. */
     byte @Nullable [] valueFrame(long offset) throws IOException {
         return valueFrame(file::read, offset);
     }
@@ -242,7 +252,9 @@ final class PackedFile implements SegmentLayout {
         return bodies != null ? bodies : unpack(storedChunk(number, chunk));
     }
 
-    /** All that unpacking the bodies of a chunk needs of the file. */
+    /**
+     * A chunk's head and compressed columns, copied from the file so that any thread can decompress them without I/O.
+     */
     private record StoredChunk(int number, FrameIndex.Start start, ChunkHead head, byte[] columns) {}
 
     private StoredChunk storedChunk(int number, ChunkHead.Placed chunk) throws IOException {
@@ -250,21 +262,25 @@ final class PackedFile implements SegmentLayout {
         return new StoredChunk(number, table().start(number), head, stored(chunk.columnsAt(), head.columnsLength()));
     }
 
-    /** As {@link SegmentFile#unpackAhead}. Only the caller's thread reads the file, and no work outlives the call. */
+    /**
+     * Decompresses the next chunks from {@code offset} on in parallel, into the cache, and returns the offset at which
+     * to call this again. Only the calling thread reads the file, and no work outlives the call.
+     */
     long unpackAhead(long offset) throws IOException {
-        // Otherwise each garbage collection would copy a full cache of chunks that nobody reads again.
+        // Evict this file's earlier chunks. Otherwise each garbage collection would copy a full cache of chunks that
+        // are never read again.
         cache.forget(this);
         ChunkTable chunks = table();
         long end = size();
         List<StoredChunk> ahead = new ArrayList<>();
         int number = chunks.atOffset(offset);
         try {
-            for (long room = cache.bytesAhead(); room > 0 && number < chunks.count(); number++) {
+            for (long remainingBytes = cache.bytesAhead(); remainingBytes > 0 && number < chunks.count(); number++) {
                 if (chunks.blocks(number) > 0) {
                     ChunkHead.Placed chunk = head(number);
-                    room -= chunk.head().bodiesLength() + chunk.head().columnsLength();
+                    remainingBytes -= chunk.head().bodiesLength() + chunk.head().columnsLength();
                     end = chunks.offset(number + 1);
-                    if (room >= 0) {
+                    if (remainingBytes >= 0) {
                         ahead.add(storedChunk(number, chunk));
                     }
                 }
@@ -276,13 +292,13 @@ final class PackedFile implements SegmentLayout {
             try {
                 unpack(chunk);
             } catch (CorruptionException reportedWhenTheChunkIsRead) {
-                // The blocks before the damage must be read first.
+                // Ignored here, so that the blocks before the corruption can still be read.
             }
         });
         return end;
     }
 
-    /** Returns the bodies, and leaves them in the cache. */
+    /** Reconstructs and verifies a chunk's bytes other than value frames, adds them to the cache, and returns them. */
     private byte[] unpack(StoredChunk chunk) throws CorruptionException {
         ChunkHead head = chunk.head;
         List<byte[]> columns = columns(head.columns(), chunk.columns);
@@ -330,7 +346,10 @@ final class PackedFile implements SegmentLayout {
         }
     }
 
-    /** As {@link SegmentFile#outline}. */
+    /**
+     * Returns the header and authors of the block that contains {@code sequence}, by decompressing only its chunk's
+     * first column. Returns null if the chunk has several blocks, lacks the block's Merkle root, or is corrupt.
+     */
     @Nullable
     BlockOutline outline(long sequence) throws IOException {
         ChunkTable chunks = table();
@@ -358,17 +377,17 @@ final class PackedFile implements SegmentLayout {
         }
     }
 
-    // ---- Damage
+    // ---- Diagnosing corruption
 
-    /** Why the byte at an offset is unknown, or null if it is not. */
+    /** Returns the corruption that makes the byte at a segment offset unreadable, or null if that byte is readable. */
     @Nullable
     CorruptionException damageAt(String name, long offset) throws IOException {
         Read read = new Read(offset, new byte[1], 0, 1, 1);
         read.run();
-        return read.damage == null ? null : located(name, offset, read.damage);
+        return read.corruption == null ? null : located(name, offset, read.corruption);
     }
 
-    private CorruptionException located(String name, long offset, CorruptionException damage) throws IOException {
+    private CorruptionException located(String name, long offset, CorruptionException corruption) throws IOException {
         ChunkTable chunks = table();
         int number = chunks.atOffset(offset);
         long end = number < chunks.count() ? chunks.offset(number + 1) : size();
@@ -376,10 +395,14 @@ final class PackedFile implements SegmentLayout {
                 name,
                 offset,
                 end - offset,
-                "the chunk at byte " + chunks.position(number) + " of the packed file is damaged: " + damage.reason());
+                "the chunk at byte " + chunks.position(number) + " of the packed file is damaged: "
+                        + corruption.reason());
     }
 
-    /** Checks what reads can do without: the length, both headers, and the table. */
+    /**
+     * Verifies the redundant parts of the file, whose corruption reads tolerate: its length, both header copies, and
+     * the chunk table.
+     */
     void checkSpareParts(String name) throws IOException {
         try {
             if (file.size() != fileSize()) {
@@ -420,7 +443,7 @@ final class PackedFile implements SegmentLayout {
         ChunkHead.Placed chunk;
         try {
             chunk = head(table().atOffset(offset));
-        } catch (CorruptionException noPlace) {
+        } catch (CorruptionException corruptChunkHead) {
             return;
         }
         for (ValueSlot slot : chunk.head().slots()) {
@@ -431,8 +454,8 @@ final class PackedFile implements SegmentLayout {
     }
 
     /**
-     * Copies the file without the slots that are erased, and returns the new length. It compresses nothing again. A
-     * damaged or half erased slot stays as it is, with its wrong checksum.
+     * Copies the file without the slots of erased values, and returns the copy's length in bytes. Nothing is
+     * recompressed. A corrupt or partly erased slot is copied unchanged, with its invalid checksum.
      */
     long writeCompact(String name, @Nullable WritableFile out, LongConsumer progress) throws IOException {
         checkSpareParts(name);

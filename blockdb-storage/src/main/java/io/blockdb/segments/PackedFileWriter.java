@@ -11,14 +11,17 @@ import java.util.zip.CRC32C;
 import java.util.zip.Deflater;
 
 /**
- * Writes a packed file from the checked blocks of a sealed segment, and decides where its chunks end. Small blocks
- * share a chunk. A large block has one for its body, and others for its values, so that the read of a value needs only
- * a short head.
+ * Writes a compressed segment file from the verified blocks of a sealed segment, and chooses the chunk boundaries.
+ * Small blocks share a chunk. A large block gets one chunk for its body and further ones for its values, so that
+ * reading a value parses only a short chunk head.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 public final class PackedFileWriter implements AutoCloseable {
-    /** A chunk ends once it stands for this many bytes. With usual records it then takes about one page of the disk. */
+    /**
+     * A chunk ends once it covers this many bytes of the original segment. With typical records, it then compresses to
+     * about one disk page.
+     */
     private static final int CHUNK_LENGTH = 32 << 10;
 
     private final ChunkWriter file;
@@ -37,13 +40,19 @@ public final class PackedFileWriter implements AutoCloseable {
         int blocks;
         int entries;
 
-        /** What LZ4 has saved in its blocks. A reader must hash that too. */
+        /**
+         * The bytes that LZ4 has saved in the inline values of this chunk's blocks. They count towards the chunk's
+         * size, because a reader must hash the uncompressed values.
+         */
         int saved;
     }
 
     /**
-     * @param dictionary typical bytes of the values that have their own frames and no salt. Nothing in it may be
-     *     erasable
+     * Creates a writer for an empty file.
+     *
+     * @param segmentHeader the encoded header of the original segment
+     * @param dictionary the preset Deflate dictionary, with typical bytes of unsalted value frames. It must contain
+     *     nothing erasable
      */
     public PackedFileWriter(WritableFile out, byte[] segmentHeader, byte[] dictionary) {
         this.file = new ChunkWriter(
@@ -56,10 +65,10 @@ public final class PackedFileWriter implements AutoCloseable {
     }
 
     /**
-     * Adds the next block.
+     * Adds the segment's next block.
      *
-     * @param full its full frame
-     * @param stored its frame in the segment: the same bytes, or a short frame
+     * @param full the block's full frame
+     * @param stored the frame as the segment stores it: the same bytes, or a short frame
      */
     public void add(BlockHeader header, byte[] full, byte[] stored) throws IOException {
         ByteBuffer frame = ByteBuffer.wrap(full);
@@ -72,7 +81,7 @@ public final class PackedFileWriter implements AutoCloseable {
         chunk.blocks++;
         chunk.entries += Math.toIntExact(header.entryCount());
         if (bodyLength + saved > ChunkHead.BODIES_LENGTH_MAX) {
-            addAsItIs(stored, bodyLength);
+            addRaw(stored, bodyLength);
         } else {
             chunk.columns.add(header, frame, stored.length < full.length);
             chunk.bodiesCrc.update(stored, 0, bodyLength);
@@ -104,8 +113,11 @@ public final class PackedFileWriter implements AutoCloseable {
         }
     }
 
-    /** Writes chunks of one column each. The current chunk must have no bytes. */
-    private void addAsItIs(byte[] bytes, int length) throws IOException {
+    /**
+     * Writes bytes without splitting them into fields, as chunks with a single column each. The current chunk must not
+     * cover any bytes yet.
+     */
+    private void addRaw(byte[] bytes, int length) throws IOException {
         for (int at = 0; at < length; at += CHUNK_LENGTH) {
             chunk.length = Math.min(CHUNK_LENGTH, length - at);
             chunk.bodiesCrc.update(bytes, at, chunk.length);
@@ -141,10 +153,13 @@ public final class PackedFileWriter implements AutoCloseable {
         chunk = new Chunk();
     }
 
-    /** Ends the file with the segment's seal, and returns its length. Does not sync. */
+    /**
+     * Writes the segment's seal, the chunk table and the headers, and returns the file's length in bytes. Does not
+     * sync.
+     */
     public long finish(byte[] seal) throws IOException {
         endChunk();
-        addAsItIs(seal, seal.length);
+        addRaw(seal, seal.length);
         return file.finish();
     }
 

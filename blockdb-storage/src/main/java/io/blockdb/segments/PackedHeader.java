@@ -9,22 +9,23 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What every read of a packed file needs. The file has it at its start and again at its end, so that no single damage
- * costs the whole segment. The <i>preface</i> is the header of the segment and the dictionary.
+ * The header of a compressed segment file, which every read needs. The file stores it at its start and again at its
+ * end, so that one corrupt spot cannot lose the whole segment. Each copy includes the <i>preface</i>: the original
+ * segment's header and the Deflate dictionary.
  *
- * <p>The length of a packed file is odd, and that of a sealed or thin one is even. So a value at the end of such a file
- * is never taken for the second copy.
+ * <p>A compressed file always has an odd length, and a plain sealed or thin file an even one. So a value at the end of
+ * such a file is never mistaken for the second copy.
  */
 final class PackedHeader {
     static final int LENGTH = 96;
     static final int DICTIONARY_LENGTH_MAX = 32 << 10;
 
-    /** Stored on disk, never change. */
+    /** The magic "PACK", which identifies a compressed segment. Part of the file format, so it must never change. */
     private static final int PACKED_MAGIC = 0x5041434b;
 
     private static final int VERSION = 4;
 
-    /** Twice the largest segment_size. */
+    /** The maximum accepted length in bytes of a segment and of its compressed file: twice the largest segment_size. */
     private static final long SIZE_MAX = 8L << 30;
 
     private static final int TABLE_LENGTH_MAX = 16 << 20;
@@ -33,7 +34,12 @@ final class PackedHeader {
     private final byte[] preface;
     private final byte[] dictionary;
 
-    /** @param size the length of the segment */
+    /**
+     * The fixed-length fields of the header.
+     *
+     * @param size the length of the original segment in bytes
+     * @param fileSize the length of the compressed file in bytes
+     */
     record Fields(long size, long fileSize, int tableLength, int tableCrc, int prefaceLength, int prefaceCrc) {
         byte[] encode() {
             ByteBuffer out = ByteBuffer.allocate(LENGTH);
@@ -81,7 +87,10 @@ final class PackedHeader {
         this.dictionary = Arrays.copyOfRange(preface, Frames.SEGMENT_HEADER_LENGTH, preface.length);
     }
 
-    /** Returns null if the file is not packed. */
+    /**
+     * Reads the header, using the copy at the end of the file if the first is corrupt. Returns null if the file is not
+     * a compressed segment.
+     */
     static @Nullable PackedHeader read(ReadableFile file) throws IOException {
         Fields fields = Fields.read(file, 0);
         if (fields == null) {
@@ -102,12 +111,12 @@ final class PackedHeader {
         return new PackedHeader(fields, preface);
     }
 
-    /** The first bytes of the file. */
+    /** Returns the header copy for the start of the file: the fixed fields, and then the preface. */
     byte[] front() {
         return new ByteWriter(LENGTH).bytes(fields.encode()).bytes(preface).toBytes();
     }
 
-    /** The last bytes of the file. */
+    /** Returns the header copy for the end of the file: the preface, and then the fixed fields. */
     byte[] back() {
         return new ByteWriter(LENGTH).bytes(preface).bytes(fields.encode()).toBytes();
     }

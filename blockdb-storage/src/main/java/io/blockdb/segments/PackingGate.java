@@ -8,15 +8,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps packing apart from the other work that changes a sealed segment: erasing and thinning. Packing takes long and
- * can wait, so it gives up its segment when one of them comes. Their work on other segments does not wait.
+ * Provides mutual exclusion, per segment, between compression ("packing") and the other work that modifies a sealed
+ * segment: erasure and space reclamation. Compression is slow and not urgent, so it polls {@link #isWanted}, and aborts
+ * when the other work needs its segment. Work on other segments never waits.
  *
- * <p>Threading: any thread; one at a time packs.
+ * <p>Threading: thread-safe. Only one thread at a time may compress.
  */
 public final class PackingGate {
     private static final long NONE = 0;
 
-    /** The segments that others change or wait for, once for each of them. */
+    /** The numbers of the segments that erasure or space reclamation holds or awaits, with one element per caller. */
     @GuardedBy("this")
     private final List<Long> wanted = new ArrayList<>();
 
@@ -24,9 +25,13 @@ public final class PackingGate {
     private long packing = NONE;
 
     @GuardedBy("this")
-    private @Nullable IOException undecided;
+    private @Nullable IOException renameSyncFailure;
 
-    /** Waits until packing has left a segment, and keeps it out until the result is closed. */
+    /**
+     * Waits until a segment is not being compressed, and excludes compression from it until the result is closed.
+     *
+     * @throws IOException if the gate has been {@link #shut}
+     */
     public synchronized Closeable keepOut(long segment) throws IOException {
         wanted.add(segment);
         boolean interrupted = false;
@@ -40,7 +45,7 @@ public final class PackingGate {
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
-        IOException cause = undecided;
+        IOException cause = renameSyncFailure;
         if (cause != null) {
             release(segment);
             throw new IOException(
@@ -54,7 +59,7 @@ public final class PackingGate {
         notifyAll();
     }
 
-    /** Waits until nobody keeps packing out of a segment. */
+    /** Waits until no erasure or space reclamation holds or awaits the segment. */
     public synchronized void awaitFree(long segment) {
         boolean interrupted = false;
         while (wanted.contains(segment)) {
@@ -69,16 +74,19 @@ public final class PackingGate {
         }
     }
 
-    /** Takes a segment for packing until {@link #leave}. Returns false if others have it. */
+    /**
+     * Reserves a segment for compression until {@link #leave}. Returns false if an erasure or space reclamation holds
+     * or awaits it, or if the gate has been {@link #shut}.
+     */
     public synchronized boolean tryEnter(long segment) {
-        if (undecided != null || wanted.contains(segment)) {
+        if (renameSyncFailure != null || wanted.contains(segment)) {
             return false;
         }
         packing = segment;
         return true;
     }
 
-    /** Whether somebody waits for the segment that is being packed. */
+    /** Returns whether an erasure or space reclamation is waiting for the segment that is being compressed. */
     public synchronized boolean isWanted() {
         return wanted.contains(packing);
     }
@@ -89,10 +97,10 @@ public final class PackingGate {
     }
 
     /**
-     * Admits nobody any more, because a crash could leave the old or the new file of a segment. Both must stay as they
-     * are.
+     * Rejects all further compression, erasure and space reclamation, after the rename of a segment could not be
+     * synced. A crash could then leave either the old or the new file, so neither may be modified.
      */
     public synchronized void shut(IOException cause) {
-        undecided = cause;
+        renameSyncFailure = cause;
     }
 }

@@ -4,18 +4,24 @@ import io.blockdb.io.FileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** An empty file beside the segments, whose existence says something about packing them. */
+/**
+ * Marker files in the ledger directory that record the state of segment compression ("packing"). Each is an empty file
+ * named after its constant.
+ */
 public enum PackingMark {
-    /** Sealed segments are to be packed. No backup gets this file. A new member creates it if its leader has it. */
+    /**
+     * Background compression of sealed segments is enabled. Backups do not include this marker. A new cluster member
+     * creates it if the leader has it.
+     */
     PACKING,
-    /** A segment may be packed, so older releases must refuse the ledger. */
+    /** The ledger may contain compressed segments, so releases without compression must refuse to open it. */
     PACKED;
 
     public boolean isIn(FileSystem fileSystem, Path ledger) throws IOException {
         return fileSystem.exists(ledger.resolve(name()));
     }
 
-    /** Creates or deletes the file, and makes the change durable. */
+    /** Creates the marker file if {@code wanted} is true, and otherwise deletes it. The change is durable on return. */
     public void set(FileSystem fileSystem, Path ledger, boolean wanted) throws IOException {
         if (isIn(fileSystem, ledger) == wanted) {
             return;

@@ -2,7 +2,10 @@ package io.blockdb.segments;
 
 import java.io.IOException;
 
-/** A new segment could not be created. No part of it is left, no block was written, and the append can be retried. */
+/**
+ * Thrown when a new segment file cannot be created. No partial file is left and no block was written, so the append can
+ * be retried.
+ */
 public final class SegmentCreationException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -19,12 +19,14 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of a segment, whether its file is whole, thin or packed.
+ * Reads a segment's original bytes, whether its file is plain ("whole"), thin (without the zeros of erased values) or
+ * compressed ("packed").
  *
- * <p>This or another process may replace the file by a shorter one, and may then overwrite the old file with zeros, the
- * header first. So a read counts only if the header is still there after it. Otherwise it is repeated in the new file.
+ * <p>This or another process may replace the file by a shorter one, and then overwrite the old file with zeros,
+ * starting with the header. Reads are therefore optimistic: a result is valid only if the header is still intact
+ * afterwards. Otherwise the read is repeated on the new file.
  *
- * <p>Threading: any thread, but one at a time if reads bypass the cache.
+ * <p>Threading: thread-safe, unless it was opened with {@link #openUncached}.
  */
 public final class SegmentFile implements UncachedFile {
     private final FileSystem fileSystem;
@@ -33,7 +35,13 @@ public final class SegmentFile implements UncachedFile {
     private volatile Handle current;
     private boolean closed;
 
-    /** @param cached reads the header. Unless reads bypass the cache, it is {@code data} */
+    /**
+     * One open instance of the segment's file, which is exchanged when the file is replaced.
+     *
+     * @param cached checks the header after each read, through the page cache. It is the same as {@code data} unless
+     *     reads bypass that cache
+     * @param layout maps segment offsets to file positions; null for a plain file
+     */
     private record Handle(
             ReadableFile cached,
             ReadableFile data,
@@ -70,24 +78,29 @@ public final class SegmentFile implements UncachedFile {
         this.current = openHandle();
     }
 
-    /** As {@link FileSystem#openForReading}. */
+    /** Opens a segment file of any format for reads through the page cache. */
     public static SegmentFile open(FileSystem fileSystem, Path path) throws IOException {
         return new SegmentFile(fileSystem, path, false);
     }
 
-    /** As {@link FileSystem#openUncached}. */
+    /** Opens a segment file of any format for reads that bypass the page cache, if the file system allows that. */
     public static SegmentFile openUncached(FileSystem fileSystem, Path path) throws IOException {
         return new SegmentFile(fileSystem, path, true);
     }
 
-    /** The length of a segment, with the zeros that a thin file leaves out. */
+    /**
+     * Returns the logical length of a segment in bytes, which exceeds the file's length if the file is thin or
+     * compressed.
+     */
     public static long sizeOf(FileSystem fileSystem, Path path) throws IOException {
         try (SegmentFile file = open(fileSystem, path)) {
             return file.size();
         }
     }
 
-    /** Whether a file is thin or packed, and a part that says where its bytes are is damaged. */
+    /**
+     * Returns whether a file is thin or compressed, and its headers or the metadata that locates its bytes are corrupt.
+     */
     public static boolean hasDamagedLayout(FileSystem fileSystem, Path path) throws IOException {
         try (ReadableFile file = fileSystem.openForReading(path)) {
             SegmentLayout layout = layoutOf(file, true);
@@ -108,7 +121,10 @@ public final class SegmentFile implements UncachedFile {
                 : new PackedFile(file, header, uncached ? new UnpackedChunks(0) : UnpackedChunks.SHARED);
     }
 
-    /** Whether what was just copied from a map counts: its file is whole, and was not overwritten. */
+    /**
+     * Returns whether bytes that were just copied from {@code map} are valid segment bytes. That holds if the mapped
+     * header still has the plain segment's {@code version}, so the file is not thin, compressed or being wiped.
+     */
     public static boolean isWhole(MappedFile map, int version) {
         VarHandle.loadLoadFence();
         try {
@@ -134,7 +150,7 @@ public final class SegmentFile implements UncachedFile {
         return current.layout instanceof PackedFile;
     }
 
-    /** Whether the file is thin or packed, so that its positions are not the offsets of the segment. */
+    /** Returns whether the file is thin or compressed, so that file positions differ from segment offsets. */
     public boolean isRewritten() {
         return current.layout != null;
     }
@@ -157,10 +173,11 @@ public final class SegmentFile implements UncachedFile {
     }
 
     /**
-     * Reads {@code least} bytes, or fewer if the segment ends before. Goes on up to {@code most} as long as nothing
-     * more must be unpacked.
+     * Reads at least {@code least} bytes from a segment offset, or fewer if the segment ends first. Continues up to
+     * {@code most} bytes as long as that needs no further decompression. Returns the number of bytes read.
      *
-     * @param stillWhole asked after the read. If it has seen the header in a map, that saves a second system call
+     * @param stillWhole called after reading a plain file. It may return true if a memory map shows the header intact,
+     *     which saves the system call for that check
      */
     public int readAtLeast(long offset, byte[] target, int at, int least, int most, BooleanSupplier stillWhole)
             throws IOException {
@@ -177,12 +194,12 @@ public final class SegmentFile implements UncachedFile {
     }
 
     /**
-     * Copies the segment without the space of its erased values, and returns the length of the copy. A packed file
-     * stays packed, and any other becomes thin. Does not sync.
+     * Copies the segment without the space of its erased values, and returns the copy's length in bytes. A compressed
+     * file stays compressed, and any other becomes a thin file. Does not sync.
      *
-     * @param out null to only measure
-     * @param size how much of the segment to copy. A packed file is copied to its end
-     * @param progress receives the numbers of bytes of the segment that were read
+     * @param out the target file, or null to only compute the length
+     * @param size the number of segment bytes to copy. A compressed file is always copied completely
+     * @param progress receives each increment of segment bytes read
      */
     public long writeCompact(@Nullable WritableFile out, long size, LongConsumer progress) throws IOException {
         Long length = ifPacked(file -> file.writeCompact(path.toString(), out, progress));
@@ -190,16 +207,16 @@ public final class SegmentFile implements UncachedFile {
             return ThinFileWriter.write(this, size, out, progress);
         }
         if (out != null && out.size() > length) {
-            out.truncate(length); // A shorter file has replaced the one with which the copy began.
+            out.truncate(length); // The source was replaced by a shorter file, so the copy was redone.
         }
         return length;
     }
 
     /**
-     * Unpacks the bodies of some blocks from an offset on, on all cores, for a caller that will read them in order.
-     * Only that read reports damage. The chunks of this file that were unpacked before leave the cache.
+     * Decompresses the next blocks from {@code offset} on in parallel, for a caller that will read them in order.
+     * Corruption is reported only by those reads. Evicts this file's previously decompressed chunks from the cache.
      *
-     * @return the offset at which to call this again
+     * @return the offset at which to call this again; {@link Long#MAX_VALUE} if the file is not compressed
      */
     public long unpackAhead(long offset) throws IOException {
         Long end = ifPacked(file -> file.unpackAhead(offset));
@@ -207,18 +224,19 @@ public final class SegmentFile implements UncachedFile {
     }
 
     /**
-     * The length of the packed file, or -1 if the segment is not packed. Each replacement of a file is shorter than
-     * that file.
+     * Returns the compressed file's length in bytes, or -1 if the segment is not compressed. Each replacement is
+     * shorter than its predecessor, so the length also identifies the file.
      */
     public long packedSize() {
         return current.layout instanceof PackedFile packed ? packed.fileSize() : -1;
     }
 
     /**
-     * The frame of one value of a packed file. Returns null if the file is not packed or the value is unreadable; use
-     * {@link #readAtLeast} then.
+     * Reconstructs the value frame at an offset of a compressed segment. Returns null if the file is not compressed or
+     * the value is unreadable; use {@link #readAtLeast} then.
      *
-     * @param map null to use system calls. A map of an earlier or later file of this segment is ignored
+     * @param map a memory map of the file, or null to use system calls. A map of an earlier or later file of this
+     *     segment is ignored
      */
     public byte @Nullable [] packedValue(long offset, @Nullable MappedFile map) throws IOException {
         byte[] frame = map != null && current.layout instanceof PackedFile packed && packed.fileSize() == map.size()
@@ -227,7 +245,10 @@ public final class SegmentFile implements UncachedFile {
         return frame != null ? frame : ifPacked(file -> file.valueFrame(offset));
     }
 
-    /** Returns null if the file is being overwritten or was truncated, because another file has replaced it. */
+    /**
+     * Reconstructs a value frame from a memory map of the compressed file. Returns null if the value is unreadable, or
+     * if the file has been replaced and is being wiped or truncated.
+     */
     private static byte @Nullable [] mappedValue(PackedFile packed, MappedFile map, long offset) {
         RandomAccessBytes bytes = (position, target, at, length) -> {
             int available = (int) Math.max(0, Math.min(length, map.size() - position));
@@ -246,24 +267,33 @@ public final class SegmentFile implements UncachedFile {
     }
 
     /**
-     * The header and the authors of the block with a sequence; null unless a packed file has them apart from the
-     * entries.
+     * Returns the header and authors of the block that contains {@code sequence}, without decompressing its entries.
+     * Returns null unless the file is compressed and stores them separately.
      */
     public @Nullable BlockOutline outline(long sequence) throws IOException {
         return ifPacked(file -> file.outline(sequence));
     }
 
-    /** The first frame of the chunk in which the block with a height begins; null if the file is not packed. */
+    /**
+     * Returns the first frame of the chunk in which the block at {@code height} begins, as the starting point for a
+     * search. Returns null if the file is not compressed.
+     */
     public FrameIndex.@Nullable Start chunkAtHeight(long height) throws IOException {
         return ifPacked(file -> file.table().start(file.table().atHeight(height)));
     }
 
-    /** Like {@link #chunkAtHeight}, for the block with a sequence. */
+    /**
+     * Returns the first frame of the chunk in which the block that contains {@code sequence} begins. Returns null if
+     * the file is not compressed.
+     */
     public FrameIndex.@Nullable Start chunkAtSequence(long sequence) throws IOException {
         return ifPacked(file -> file.table().start(file.table().atSequence(sequence)));
     }
 
-    /** Like {@link #chunkAtHeight}, for the block that has the byte at an offset. */
+    /**
+     * Returns the first frame of the chunk in which the block that covers a segment offset begins. Returns null if the
+     * file is not compressed.
+     */
     public FrameIndex.@Nullable Start chunkAtOffset(long offset) throws IOException {
         return ifPacked(file -> {
             ChunkTable table = file.table();
@@ -275,7 +305,10 @@ public final class SegmentFile implements UncachedFile {
         });
     }
 
-    /** The offset after the chunk that has a byte, or after that byte if no chunk has it. */
+    /**
+     * Returns the segment offset at which the chunk that covers {@code offset} ends. Returns {@code offset + 1} if no
+     * chunk covers it, or the file is not compressed.
+     */
     long endOfChunk(long offset) throws IOException {
         Long end = ifPacked(file -> {
             int chunk = file.table().atOffset(offset);
@@ -284,16 +317,20 @@ public final class SegmentFile implements UncachedFile {
         return end == null ? offset + 1 : end;
     }
 
-    /** The damage of a packed file that has caused a finding, or the finding itself. */
+    /**
+     * Returns the root cause of {@code finding} if a corrupt chunk of a compressed file covers its offset. Otherwise
+     * returns {@code finding} itself.
+     */
     public CorruptionException explain(CorruptionException finding) throws IOException {
         CorruptionException cause = ifPacked(file -> file.damageAt(finding.file(), finding.offset()));
         return cause == null ? finding : cause;
     }
 
     /**
-     * Checks the parts of a packed file whose damage no read notices.
+     * Verifies the redundant parts of a compressed file, whose corruption reads tolerate: its length, both header
+     * copies, and the chunk table. Does nothing for other files.
      *
-     * @param name of the file in messages
+     * @param name the file's name, for messages
      */
     public void checkSpareParts(String name) throws IOException {
         ifPacked(file -> {
@@ -321,7 +358,8 @@ public final class SegmentFile implements UncachedFile {
                     return result;
                 }
             } catch (IOException e) {
-                // Another reader may have closed the old file, or an interrupt.
+                // The file may have been replaced, and the old one closed by another reader or by an interrupt. If so,
+                // retry on the new file.
                 if (!fileSystem.exists(path) || !reopen(used)) {
                     throw e;
                 }
@@ -329,7 +367,10 @@ public final class SegmentFile implements UncachedFile {
         }
     }
 
-    /** Returns false if no thin or packed file has replaced the one that was used. */
+    /**
+     * Switches to the thin or compressed file that has replaced {@code used}, unless another thread already has.
+     * Returns false if there is no such replacement, or this object is closed.
+     */
     private synchronized boolean reopen(Handle used) throws IOException {
         if (closed || !used.equals(current)) {
             return !closed;
@@ -343,10 +384,12 @@ public final class SegmentFile implements UncachedFile {
     }
 
     /**
-     * Writes the frame of an erased value to where the file has that value. Nobody may replace the file meanwhile.
+     * Overwrites the value at a segment offset with its erased frame, wherever the file's format stores that value. The
+     * file must not be replaced concurrently.
      *
-     * @param out the same file
-     * @throws CorruptionException if damage hides where some of its bytes belong. The others are written
+     * @param out this segment's file, open for writing
+     * @throws CorruptionException if corrupt metadata hides the position of some bytes. The other bytes are still
+     *     overwritten
      */
     public void overwrite(WritableFile out, long offset, byte[] bytes) throws IOException {
         SegmentLayout layout = current.layout;

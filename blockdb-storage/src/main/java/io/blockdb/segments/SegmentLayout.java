@@ -4,24 +4,37 @@ import io.blockdb.io.WritableFile;
 import java.io.IOException;
 
 /**
- * How a thin or packed file stores the bytes of its segment. Offsets count in the segment, and positions in the file.
+ * Maps the bytes of a segment to a thin or compressed file. An <i>offset</i> counts in the original segment, and a
+ * <i>position</i> in the file.
  */
 interface SegmentLayout {
-    /** What damage has made unknown reads as this byte, so the checksums of the segment find it. */
+    /**
+     * The byte that is returned for ranges that corruption has made unreadable, so that the segment's own checksums
+     * detect them.
+     */
     byte UNKNOWN = (byte) 0xff;
 
-    /** The length of the segment. */
+    /** Returns the length of the original segment in bytes. */
     long size() throws IOException;
 
-    /** The length that the file was written with. Each replacement is shorter than the one before. */
+    /**
+     * Returns the file's length in bytes according to its header. Each replacement of a segment's file is shorter than
+     * its predecessor.
+     */
     long fileSize();
 
-    /** As {@link SegmentFile#readAtLeast}. */
+    /**
+     * Reads at least {@code least} bytes from a segment offset, or fewer if the segment ends first. Continues up to
+     * {@code most} bytes as long as that needs no further decompression. Returns the number of bytes read.
+     */
     int read(long offset, byte[] target, int at, int least, int most) throws IOException;
 
-    /** Stores the frame of an erased value, as far as the file has a place for it. */
+    /**
+     * Overwrites the stored bytes of the value at a segment offset, so that it reads as the frame {@code erased}. Bytes
+     * that the file does not store, or cannot locate, are skipped.
+     */
     void overwrite(WritableFile out, long offset, byte[] erased) throws IOException;
 
-    /** Whether a part is damaged that says where the bytes are. */
+    /** Returns whether the file's headers, or the metadata that maps offsets to positions, are corrupt. */
     boolean isDamaged() throws IOException;
 }

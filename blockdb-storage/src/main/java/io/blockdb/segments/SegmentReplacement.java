@@ -13,13 +13,14 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Replaces the file of a sealed segment by a thin or packed one: {@link #prepare}, {@link #install},
- * {@link #removeCopies}. After a crash the segment has one of the two files, and {@link #removeCopies} finds the other.
+ * Atomically replaces a sealed segment's file by a thin or compressed one. Call {@link #prepare}, {@link #install} and
+ * {@link #removeCopies} in that order. After a crash, the segment's name refers to either the old or the new file, and
+ * {@link #removeCopies} removes the other.
  *
- * <p>Threading: one thread. No value of the segment may be overwritten meanwhile.
+ * <p>Threading: not thread-safe. No value of the segment may be overwritten concurrently.
  */
 public final class SegmentReplacement {
-    /** Both files are compared in pieces of this length. */
+    /** The buffer size in bytes for comparing the old and new files, and for wiping a file. */
     private static final int PIECE = 256 << 10;
 
     private final FileSystem fileSystem;
@@ -32,23 +33,23 @@ public final class SegmentReplacement {
         this.fileSystem = fileSystem;
         this.segment = segment;
         this.directory = Objects.requireNonNull(segment.getParent());
-        // Every release that erases knows these two names, so a packed file uses them too.
+        // Every release with erasure removes leftovers under these two names, so compression uses them too.
         this.fresh = segment.resolveSibling(segment.getFileName() + "-thin");
         this.old = segment.resolveSibling(segment.getFileName() + "-old");
     }
 
     /**
-     * Whether the segment is a symbolic link, and so must not be replaced. Copies of the directory may link to the same
-     * file, and nothing counts them. Overwriting that file would destroy them, and leaving it behind would hide its
-     * values from erasures.
+     * Returns whether the segment is a symbolic link, and so must not be replaced. Copies of the directory may link to
+     * the same file, and no link count reveals them. Wiping that file would destroy those copies, and leaving it behind
+     * would put its values out of reach of erasures.
      */
     public boolean isSymbolicLink() throws IOException {
         return fileSystem.linkTarget(segment) != null;
     }
 
     /**
-     * Gives a new file the owner and rights of the segment. Otherwise the server could not erase in a file that root
-     * has written.
+     * Gives a new file the segment's owner, group and permissions, so that the server can erase values in a file that
+     * root has written. If that is denied, restricts the new file's permissions to at most the segment's.
      */
     public static void keepAccess(FileSystem fileSystem, Path segment, Path fresh) throws IOException {
         try {
@@ -58,32 +59,36 @@ public final class SegmentReplacement {
         }
     }
 
-    /** What the new file has. */
+    /** Produces the content of the replacement file. */
     @FunctionalInterface
     public interface Content {
-        /** Writes the file without a sync, and returns its length. */
+        /** Writes the replacement to {@code out} without syncing it, and returns its length in bytes. */
         long write(WritableFile out) throws IOException;
     }
 
     /**
-     * Writes the new file beside the segment, and compares the bytes of both as the disk has them.
+     * Writes and syncs the replacement next to the segment, and verifies that both files return the same bytes when
+     * read from disk.
      *
-     * @param lengthMax less than the length of the old file, because readers tell the two apart by their lengths
-     * @param progress receives the numbers of bytes that were compared
-     * @return false if the new file is longer than that, and must not be installed
+     * @param lengthMax the maximum length of the replacement. It must be below the old file's length, because readers
+     *     distinguish the two by length
+     * @param progress receives each increment of compared bytes
+     * @return false if the replacement exceeds {@code lengthMax}, and must not be installed
      */
     public boolean prepare(Content content, long lengthMax, LongConsumer progress) throws IOException {
         if (SegmentFile.hasDamagedLayout(fileSystem, segment)) {
             throw new CorruptionException(segment.toString(), 0, 0, "the file is damaged. Run 'verify --repair'");
         }
-        // removeCopies must be able to overwrite the old file, and a new one with the same permissions.
+        // Fail early if the segment is not writable. removeCopies() must be able to wipe it, or a new file with the
+        // same permissions.
         fileSystem.openForWriting(segment).close();
         try (WritableFile out = fileSystem.create(fresh)) {
             keepAccess(fileSystem, segment, fresh);
-            // A crash must not lose the name of a file that has values.
+            // Sync the new name before writing values, so that a crash cannot leave them in a file that erasures cannot
+            // find.
             fileSystem.syncDirectory(directory);
             if (content.write(out) > lengthMax) {
-                wipe(out); // It may be just as long as the segment, and removeCopies would then spare it.
+                wipe(out); // removeCopies() would not wipe a file that is exactly as long as the segment.
                 return false;
             }
             out.sync();
@@ -96,7 +101,11 @@ public final class SegmentReplacement {
         return true;
     }
 
-    /** Like {@link #prepare}, for the same file without the space of its erased values. */
+    /**
+     * Writes and verifies a replacement that omits the space of the segment's erased values.
+     *
+     * @throws IOException if the replacement is not shorter than the segment's current file
+     */
     public void prepareCompact(LongConsumer progress) throws IOException {
         Content compact = out -> {
             try (SegmentFile from = SegmentFile.open(fileSystem, segment)) {
@@ -111,7 +120,7 @@ public final class SegmentReplacement {
     private void compare(SegmentFile from, SegmentFile copy, LongConsumer progress) throws IOException {
         long size = Math.max(from.size(), copy.size());
         for (long offset = 0; offset < size; ) {
-            // A piece ends with a chunk, so that a long value is unpacked only once.
+            // End each piece at a chunk boundary, so that a long value is decompressed only once.
             int length = (int) (copy.endOfChunk(Math.min(size, offset + PIECE) - 1) - offset);
             byte[] expected = new byte[length];
             byte[] found = new byte[length];
@@ -126,21 +135,24 @@ public final class SegmentReplacement {
     }
 
     /**
-     * Gives the new file the name of the segment. Without hard links, the old file must be overwritten at once.
+     * Renames the replacement over the segment, and syncs the directory. An old file with erasable values is kept under
+     * a hard link, for {@link #removeCopies} to wipe. If no link can be made, it is wiped at once.
      *
-     * @param erasable whether the segment has a value with a salt. If not, the old file only loses its name, and is
-     *     never written to. A backup may share it by a hard link, and not every system tells that
-     * @param undecided is called if the sync of the new name fails. Nobody knows then which file a crash would leave
+     * @param erasable whether the segment has a salted value. If not, the old file is only unlinked, and never
+     *     overwritten: a backup may share it through a hard link, which not every system reports
+     * @param undecided called if the rename could not be synced. It is then unknown which of the two files a crash
+     *     would leave
      */
     public void install(boolean erasable, Consumer<IOException> undecided) throws IOException {
-        // A full disk can refuse the link although the file has another name, which is somebody's backup.
+        // Linking can fail on a full disk even though the file already has another hard link. That link is a backup,
+        // and must not be wiped.
         boolean wipeAtOnce = erasable && !fileSystem.link(segment, old) && !fileSystem.hasOtherNames(segment);
-        try (WritableFile nameless = wipeAtOnce ? fileSystem.openForWriting(segment) : null) {
+        try (WritableFile oldFile = wipeAtOnce ? fileSystem.openForWriting(segment) : null) {
             fileSystem.syncDirectory(directory);
             try {
                 fileSystem.rename(fresh, segment);
             } catch (IOException e) {
-                // On Windows the rename includes the sync.
+                // On Windows, rename() also syncs. If the new file has lost its temporary name, only that sync failed.
                 if (fileSystem.protectsOpenFiles() && !fileSystem.exists(fresh)) {
                     undecided.accept(e);
                 }
@@ -152,20 +164,22 @@ public final class SegmentReplacement {
                 undecided.accept(e);
                 throw e;
             }
-            if (nameless != null) {
-                wipe(nameless);
+            if (oldFile != null) {
+                wipe(oldFile);
             }
         }
     }
 
     /**
-     * Overwrites and deletes the old or the unfinished file. No later erasure could reach its values in free blocks.
+     * Wipes and deletes the replaced file and any unfinished replacement. Merely deleting them would leave their values
+     * in free disk blocks, where no later erasure could reach them.
      */
     public void removeCopies() throws IOException {
         for (Path copy : List.of(old, fresh)) {
             if (fileSystem.exists(copy)) {
                 fileSystem.syncDirectory(directory);
-                // With the same length it may be the segment itself. With another name, it is somebody's backup.
+                // Do not wipe a file with the segment's length, which may be a hard link to the segment itself, or a
+                // file with another link, which belongs to a backup.
                 if (fileSystem.size(copy) != fileSystem.size(segment) && !fileSystem.hasOtherNames(copy)) {
                     try (WritableFile out = fileSystem.openForWriting(copy)) {
                         wipe(out);
@@ -177,7 +191,10 @@ public final class SegmentReplacement {
         }
     }
 
-    /** The header goes first, for {@link SegmentFile}. Truncating frees the space while readers have the file open. */
+    /**
+     * Overwrites a file with zeros, syncs it, and truncates it. The header is zeroed first, so that {@link SegmentFile}
+     * readers notice. Truncating frees the space even while readers have the file open.
+     */
     private static void wipe(WritableFile out) throws IOException {
         byte[] zeros = new byte[PIECE];
         long size = out.size();

@@ -6,8 +6,8 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * ASCII text without the highest bit of each byte. The bits follow each other from the highest on, and zeros fill the
- * last byte.
+ * Packs ASCII text into 7 bits per character, by dropping each byte's highest bit. Bits are stored most significant
+ * first, and the last byte is padded with zeros.
  */
 final class SevenBits {
     private static final int BITS = 7;
@@ -29,7 +29,7 @@ final class SevenBits {
 
     static void pack(byte[] source, int at, int length, ByteWriter out) {
         int i = at;
-        // Eight characters at a time: each step joins neighbouring groups of 7, 14 and 28 bits.
+        // Pack eight characters at a time. The three steps merge adjacent groups of 7, 14 and 28 bits.
         for (; i + Long.BYTES <= at + length; i += Long.BYTES) {
             long word = (long) LONG.get(source, i);
             word = ((word & 0x7f007f007f007f00L) >>> 1) | (word & 0x007f007f007f007fL);
@@ -53,11 +53,15 @@ final class SevenBits {
         }
     }
 
-    /** Reads {@link #packedLength} bytes, and writes {@code length}. */
+    /**
+     * Expands {@code length} characters into {@code target} at {@code at}, reading {@link #packedLength} bytes from
+     * {@code packed}.
+     */
     static void unpack(byte[] packed, int from, byte[] target, int at, int length) {
         int i = at;
         int next = from;
-        // Eight characters at a time. The load takes one byte more than they need, so a ninth character must follow.
+        // Unpack eight characters at a time. The 8-byte load reads one byte more than they occupy, so a ninth character
+        // must follow.
         for (; i + Long.BYTES < at + length; i += Long.BYTES, next += BITS) {
             long word = (long) LONG.get(packed, next) >>> Byte.SIZE;
             word = ((word & 0x00fffffff0000000L) << 4) | (word & 0x000000000fffffffL);

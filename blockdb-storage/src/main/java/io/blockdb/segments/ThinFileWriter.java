@@ -9,15 +9,19 @@ import java.nio.ByteBuffer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Writes thin files. */
+/**
+ * Writes a segment as a thin file ({@link ThinFormat}), which omits long runs of zeros and so reclaims the space of
+ * erased values.
+ */
 public final class ThinFileWriter {
     private ThinFileWriter() {}
 
     /**
-     * Writes the first bytes of a segment as a thin file, and returns the length of that file. Does not sync.
+     * Writes the first {@code size} bytes of a segment as a thin file, and returns that file's length in bytes. Does
+     * not sync.
      *
-     * @param out null to only measure
-     * @param progress receives the numbers of bytes that were read
+     * @param out the target file, or null to only compute the length
+     * @param progress receives each increment of bytes read
      */
     public static long write(ReadableFile from, long size, @Nullable WritableFile out, LongConsumer progress)
             throws IOException {

@@ -11,8 +11,10 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The layout of one thin file: the header twice, the position of each page in 8 bytes, and the pages. A page stands for
- * 32 KiB of the segment. Its runs are the parts that are stored; the rest is zero. All numbers are big-endian.
+ * Reads a <i>thin file</i>, a sparse encoding of a segment that omits the long runs of zeros left by erased values. The
+ * file has two copies of its header, the 8-byte position of each page, and the pages. A page represents 32 KiB of the
+ * segment. It stores only the ranges that it lists as <i>runs</i>, and all other bytes are zero. All numbers are
+ * big-endian.
  *
  * <pre>
  * header, 96 bytes                        page
@@ -25,10 +27,10 @@ import org.jspecify.annotations.Nullable;
  *  36 60  zeros
  * </pre>
  *
- * <p>The segment's own checksums cover the bytes of the runs. What other damage makes unknown reads as {@code ff}, so
- * the same checksums find it, and the other pages stay readable.
+ * <p>The segment's own checksums cover the bytes of the runs. A page whose position or run list is corrupt reads as
+ * {@code ff} bytes, so the same checksums detect that, and the other pages stay readable.
  *
- * <p>Threading: as the file that it reads.
+ * <p>Threading: thread-safe if the underlying file is.
  */
 final class ThinFormat implements SegmentLayout {
     static final int PAGE = 32 << 10;
@@ -36,7 +38,10 @@ final class ThinFormat implements SegmentLayout {
     static final int TABLE_AT = 2 * HEADER_LENGTH;
     static final int VERSION_AT = 12;
 
-    /** Stored on disk, never change. */
+    /**
+     * The first eight bytes of a segment file in any format, "BLOCKDBL". Part of the file format, so it must never
+     * change.
+     */
     static final long MAGIC = 0x424c4f434b44424cL;
 
     private static final int THIN_MAGIC = 0x5448494e;
@@ -51,7 +56,10 @@ final class ThinFormat implements SegmentLayout {
     private final boolean headersAgree;
     private final ByteBuffer table;
 
-    /** Bytes of the segment from {@code offset} on, which the file has at {@code position}. */
+    /**
+     * A stored range of the segment: {@code length} bytes from segment offset {@code offset}, which the file has at
+     * {@code position}.
+     */
     record Run(long offset, long position, int length) {}
 
     private ThinFormat(ReadableFile file, long size, long fileSize, boolean headersAgree) throws IOException {
@@ -62,7 +70,7 @@ final class ThinFormat implements SegmentLayout {
         this.table = readPadded(file, TABLE_AT, tableLength(size));
     }
 
-    /** Returns null if the file is not thin. */
+    /** Reads a thin file's header and page table. Returns null if neither header copy is that of a thin file. */
     static @Nullable ThinFormat of(ReadableFile file) throws IOException {
         ByteBuffer both = readPadded(file, 0, TABLE_AT);
         ByteBuffer first = both.slice(0, HEADER_LENGTH);
@@ -77,7 +85,10 @@ final class ThinFormat implements SegmentLayout {
         return null;
     }
 
-    /** What is behind the end of the file reads as zeros. */
+    /**
+     * Reads {@code length} bytes from {@code position} into a new buffer. Bytes beyond the end of the file read as
+     * zeros.
+     */
     static ByteBuffer readPadded(ReadableFile file, long position, int length) throws IOException {
         byte[] bytes = new byte[length];
         file.read(position, bytes, 0, length);
@@ -99,7 +110,10 @@ final class ThinFormat implements SegmentLayout {
         return header.putInt(8, crc(header, VERSION_AT, HEADER_LENGTH)).array();
     }
 
-    /** Runs end at multiples of 8. So an erasure finds the word with the state and the lengths of its value stored. */
+    /**
+     * Encodes one page as its list of runs, followed by their bytes. Runs consist of whole 8-byte words. So the word
+     * that holds a value frame's state and lengths is always stored, and a later erasure can overwrite it in place.
+     */
     static byte[] encodePage(int number, ByteBuffer page) {
         ByteBuffer encoded = ByteBuffer.allocate(LIST_END_MAX + PAGE).position(LIST_AT);
         for (int start = 0; start < PAGE; start += Long.BYTES) {
@@ -126,7 +140,10 @@ final class ThinFormat implements SegmentLayout {
         return (int) crc.getValue();
     }
 
-    /** The length of the segment. Bytes that were appended to the file count, so that they are noticed. */
+    /**
+     * Returns the length of the original segment, plus any stray bytes that were appended to the file, so that
+     * verification notices them.
+     */
     @Override
     public long size() throws IOException {
         return size + Math.max(0, file.size() - fileSize);
@@ -137,7 +154,10 @@ final class ThinFormat implements SegmentLayout {
         return fileSize;
     }
 
-    /** The stored parts of a range within one page, or null if the page is damaged. */
+    /**
+     * Returns the stored runs within the segment range from {@code from} to {@code to} (exclusive), which must lie in
+     * one page. Returns null if the page's position or run list is corrupt.
+     */
     @Nullable
     List<Run> runs(long from, long to) throws IOException {
         int number = (int) (from / PAGE);

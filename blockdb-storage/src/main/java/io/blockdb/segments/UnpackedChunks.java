@@ -8,13 +8,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bodies of the chunks that were read last. They have no byte of a slot, so an erasure need not look here. The
- * newest one stays whatever its size, because a reader asks for a frame in several pieces.
+ * An LRU cache of decompressed chunks of compressed segments. The cached bytes exclude value frames, so erasures need
+ * not invalidate them. The newest chunk is kept regardless of its size, because a reader fetches one frame in several
+ * calls.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class UnpackedChunks {
-    /** For all files of the process, so that shards and several databases do not multiply the memory. */
+    /**
+     * The cache that all files of the process share, so that shards and multiple databases do not multiply its memory.
+     */
     static final UnpackedChunks SHARED = new UnpackedChunks(HeapBudget.PROCESS.decompressedChunks());
 
     private final long bytesMax;
@@ -32,7 +35,8 @@ final class UnpackedChunks {
     }
 
     /**
-     * How much one reader may unpack before it needs it. Several such readers then do not displace each other's chunks.
+     * Returns how many bytes one reader may decompress in advance. That is an eighth of the cache, so that several such
+     * readers do not evict each other's chunks.
      */
     long bytesAhead() {
         return bytesMax / 8;

@@ -10,34 +10,42 @@ import java.util.zip.Inflater;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The place in a packed file of a value that has its own frame. The slot has the checksum, the salt and the value, and
- * no other byte of the file depends on them. So an erasure overwrites only the slot.
+ * Describes a <i>slot</i>, the part of a compressed segment file that stores one value frame. A slot contains a
+ * checksum, a state byte, the salt and the value. No other byte of the file depends on these, so an erasure overwrites
+ * only the slot.
  *
- * @param offset of the value's frame in the segment
- * @param length of that frame
- * @param rawLength of the value, as its entry says
- * @param at where the slot begins, counted from the first slot of its chunk
- * @param storedLength of the slot; 0 if the value was erased before the file was written
+ * @param offset the offset of the value's frame in the original segment
+ * @param length the length of that frame in bytes
+ * @param rawLength the uncompressed length of the value, as its entry states
+ * @param at the position of the slot, relative to the first slot of its chunk
+ * @param storedLength the length of the slot in bytes; 0 if the value was erased before the file was written
  */
-@SuppressWarnings("ByteBufferBackingArray") // Each buffer wraps a whole array.
+@SuppressWarnings("ByteBufferBackingArray") // Each ByteBuffer here wraps a whole array.
 record ValueSlot(long offset, int length, int rawLength, boolean salted, int at, int storedLength) {
-    /** Stored on disk, never renumber. No state is 0, so a lost sector does not look like an erasure. */
-    private static final byte AS_IT_WAS = 1;
+    /**
+     * The state of a slot that stores the value exactly as its frame does. The states are part of the file format, so
+     * they must never change. None is 0, so that a zeroed disk sector is not mistaken for an erasure.
+     */
+    private static final byte UNCHANGED = 1;
 
     private static final byte ERASED = 2;
     private static final byte DEFLATED = 3;
     private static final byte SEVEN_BITS = 4;
 
     /**
-     * Without a dictionary, Deflate saves little more than an eighth of a text this short, and its tables take long to
-     * build.
+     * The maximum length in bytes of a salted ASCII value that is packed into 7 bits per character instead of being
+     * deflated. Without a dictionary, Deflate saves little more than an eighth on such short text, and is slow to build
+     * its tables.
      */
     private static final int SHORT_TEXT_MAX = 255;
 
     private static final int STATE = 4;
     private static final int SALT = 5;
 
-    /** Appends the slot for the checked frame of a value, which {@code frame} has at {@code from}. */
+    /**
+     * Encodes the verified value frame at index {@code from} of {@code frame} as a slot, appends the slot to
+     * {@code out}, and returns its description. Appends nothing for an erased value.
+     */
     static ValueSlot pack(
             ByteBuffer frame, int from, int length, long offset, Deflater deflater, byte[] dictionary, ByteWriter out) {
         int start = out.size();
@@ -58,7 +66,10 @@ record ValueSlot(long offset, int length, int rawLength, boolean salted, int at,
                 out.size() - start);
     }
 
-    /** Returns the state of the slot. */
+    /**
+     * Appends a value to {@code out} as 7-bit text, as a Deflate stream or unchanged, and returns the slot state that
+     * identifies the chosen encoding.
+     */
     private static byte appendValue(ByteBuffer frame, int from, Deflater deflater, byte[] dictionary, ByteWriter out) {
         int saltLength = frame.get(from + Frames.VALUE_SALT_LENGTH);
         int at = from + Frames.VALUE_HEAD_LENGTH + saltLength;
@@ -71,7 +82,7 @@ record ValueSlot(long offset, int length, int rawLength, boolean salted, int at,
             return SEVEN_BITS;
         }
         byte[] used = saltLength > 0 ? Deflate.NO_DICTIONARY : dictionary;
-        return Deflate.compress(deflater, used, frame.array(), at, length, out) ? DEFLATED : AS_IT_WAS;
+        return Deflate.compress(deflater, used, frame.array(), at, length, out) ? DEFLATED : UNCHANGED;
     }
 
     long end() {
@@ -82,18 +93,21 @@ record ValueSlot(long offset, int length, int rawLength, boolean salted, int at,
         return salted ? EntryLeaf.SALT_LENGTH : 0;
     }
 
-    /** Whether the lengths fit together. The other methods rely on that. */
+    /**
+     * Returns whether the lengths of the slot, the value frame and the salt are consistent. The other methods assume
+     * that they are.
+     */
     boolean isPossible() {
-        int room = length - Frames.VALUE_HEAD_LENGTH - saltLength();
+        int valueLengthMax = length - Frames.VALUE_HEAD_LENGTH - saltLength();
         int value = storedLength - SALT - saltLength();
-        return room >= 0 && (storedLength == 0 ? salted : value >= 0 && value <= room);
+        return valueLengthMax >= 0 && (storedLength == 0 ? salted : value >= 0 && value <= valueLengthMax);
     }
 
     ValueSlot movedTo(int newAt, int newLength) {
         return new ValueSlot(offset, length, rawLength, salted, newAt, newLength);
     }
 
-    /** The bytes of the slot after an erasure. */
+    /** Returns the bytes with which an erasure overwrites this slot: zeros, except for the state byte. */
     byte[] erased() {
         byte[] erased = new byte[storedLength];
         if (storedLength > 0) {
@@ -102,7 +116,7 @@ record ValueSlot(long offset, int length, int rawLength, boolean salted, int at,
         return erased;
     }
 
-    /** Whether the slot, which {@code stored} has at {@code from}, is erased completely. */
+    /** Returns whether this slot, whose bytes begin at index {@code from} of {@code stored}, is completely erased. */
     boolean isErased(byte[] stored, int from) {
         return storedLength == 0
                 || (salted
@@ -111,10 +125,10 @@ record ValueSlot(long offset, int length, int rawLength, boolean salted, int at,
     }
 
     /**
-     * The frame of the value, from the slot that {@code stored} has at {@code from}.
+     * Reconstructs the value's frame from this slot, whose bytes begin at index {@code from} of {@code stored}.
      *
-     * @param inflater null to create one only if this value needs it
-     * @throws CorruptionException if the slot is damaged, or half erased
+     * @param inflater an inflater to reuse, or null to create one only if this value needs it
+     * @throws CorruptionException if the slot is corrupt or only partly erased
      */
     byte[] unpack(byte[] stored, int from, @Nullable Inflater inflater, byte[] dictionary) throws CorruptionException {
         ByteBuffer frame = ByteBuffer.allocate(length);
@@ -143,7 +157,7 @@ record ValueSlot(long offset, int length, int rawLength, boolean salted, int at,
                 && slot.remaining() == SevenBits.packedLength(rawLength)) {
             valueLength = rawLength;
             SevenBits.unpack(stored, slot.position(), frame.array(), valueAt, valueLength);
-        } else if (state == AS_IT_WAS) {
+        } else if (state == UNCHANGED) {
             valueLength = slot.remaining();
             slot.get(frame.array(), valueAt, valueLength);
         }

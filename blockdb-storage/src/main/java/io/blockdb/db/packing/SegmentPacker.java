@@ -28,34 +28,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The duty that packs sealed segments, the oldest first. Each member does that for itself, and no block changes.
+ * The background task that compresses ("packs") sealed ledger segments, oldest first. Each cluster member compresses
+ * its own files, and no block changes.
  *
- * <p>Nothing waits for this work, so it gives way. It pauses while writers are busy, gives up a segment that an erasure
- * needs, and stops before it takes room that writes may use. A segment that cannot be packed does not hold up the
- * others.
+ * <p>Nothing depends on this work, so it has low priority. It pauses while writers are busy, abandons a segment that an
+ * erasure needs, and stops before it takes disk space that writes could use. A segment that cannot be compressed is
+ * retried later, and does not hold up the others.
  *
- * <p>Threading: any thread that does not hold the commit lock; one segment at a time.
+ * <p>Threading: thread-safe, but callers must not hold the commit lock. Only one segment is compressed at a time.
  */
 public final class SegmentPacker {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentPacker.class);
 
-    /** After this many bytes of a segment, the duty looks at writers, erasures and the disk. */
+    /** The number of segment bytes that are processed between checks for busy writers, shutdown and free disk space. */
     private static final int SLICE_BYTES = 128 << 10;
 
     /**
-     * Beside a thousand new entries a second or more, packing works for one part of the time, and pauses for this many.
+     * The maximum ratio of pause time to working time. Compression pauses this much while writers add about a thousand
+     * entries per second or more.
      */
-    private static final int PAUSE_PARTS = 30;
+    private static final int PAUSE_RATIO_MAX = 30;
 
     private static final long PAUSE_NANOS_PER_ENTRY = 1_000_000;
 
-    /** An erasure may have to wait for the end of a pause. */
+    /** The longest single pause. It bounds how long an erasure waits for compression to release a segment. */
     private static final long PAUSE_NANOS_MAX = 250_000_000;
 
-    /** More than the writer holds back in its buffers. */
-    private static final long ROOM_MIN = 1 << 20;
+    /**
+     * The free bytes that compression requires beyond the data being written. This exceeds what the compressed file's
+     * writer holds in its buffers.
+     */
+    private static final long FREE_SPACE_MARGIN = 1 << 20;
 
-    /** How often {@link #packAll} begins a segment that erasures take away. */
+    /** The number of times that {@link #packAll} tries a segment whose compression is aborted by erasures. */
     private static final int ATTEMPTS = 10;
 
     private static final Duration RETRY_SOON = Duration.ofSeconds(10);
@@ -69,21 +74,31 @@ public final class SegmentPacker {
     private final PackedSegments packed;
     private final Duty duty;
 
-    /** Held while a segment is packed. It is fair, so that the duty lets a caller in. */
+    /**
+     * Held while a segment is compressed. The lock is fair, so that the background task cannot starve {@link #packAll}.
+     */
     private final ReentrantLock working = new ReentrantLock(true);
 
-    /** The segments before {@link #next} that must be tried again. */
+    /** The segments before {@link #next} whose compression must be retried, by segment number. */
     private final Map<Long, Retry> retries = new ConcurrentSkipListMap<>();
 
-    /** The first segment that was not looked at since the open. */
+    /** The number of the first segment that the background task has not examined since the database was opened. */
     private volatile long next = 1;
 
     private volatile boolean enabled;
 
-    /** Whether older releases are known to refuse the ledger. Guarded by {@link #working}. */
+    /**
+     * Whether the {@code PACKED} marker and the {@code HEAD} file have been written since opening, which makes releases
+     * without compression reject the ledger. Guarded by {@link #working}.
+     */
     private boolean marked;
 
-    /** @param problem what the operator must know; null if the segment was only busy */
+    /**
+     * The exponential backoff of a segment that could not be compressed.
+     *
+     * @param problem the failure to report to the operator; null if the segment was only busy, or a first failure may
+     *     be transient
+     */
     private record Retry(
             long sinceNanos, long pauseNanos, @Nullable String problem) {
         boolean isDue() {
@@ -98,7 +113,7 @@ public final class SegmentPacker {
         LINKED
     }
 
-    /** Ends the work on a segment. */
+    /** Aborts the compression of a segment, and carries the reason. */
     private static final class GivenUp extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -109,7 +124,11 @@ public final class SegmentPacker {
         }
     }
 
-    /** @param directory that of the segments */
+    /**
+     * Registers the background task, which {@link #start} starts.
+     *
+     * @param directory the directory of the ledger's segments
+     */
     public SegmentPacker(LedgerState state, Options options, Path directory) {
         this.state = state;
         this.options = options;
@@ -128,10 +147,11 @@ public final class SegmentPacker {
     }
 
     /**
-     * Works in the background from now on if the options say so, or else the directory, which remembers the decision.
+     * Starts background compression if it is enabled. An explicit setting is stored in the ledger directory, and
+     * {@link Packing#AUTO} keeps the stored choice. Does nothing in a read-only database.
      *
-     * @param byDefault whether {@link Packing#AUTO} enables packing, as for a new ledger, which no older release has to
-     *     open
+     * @param byDefault whether {@link Packing#AUTO} enables compression, as for a new ledger, which no older release
+     *     has to open
      */
     public void start(boolean byDefault) throws IOException {
         if (options.readOnly()) {
@@ -146,29 +166,35 @@ public final class SegmentPacker {
         }
     }
 
-    /** Whether sealed segments are packed in the background. */
+    /** Returns whether sealed segments are compressed in the background. */
     public boolean isEnabled() {
         return enabled;
     }
 
-    /** Enables background packing and records that in the directory, unless the options set packing explicitly. */
+    /**
+     * Enables background compression and stores that choice in the ledger directory, unless the options set compression
+     * explicitly.
+     */
     public void enableByDefault() throws IOException {
         if (!enabled && options.packing() == Packing.AUTO) {
             start(true);
         }
     }
 
-    /** Waits for {@link #packAll} in other threads. Call it after the duty has stopped, which cancels that. */
-    @SuppressWarnings("LockNotBeforeTry") // Nothing runs under the lock.
+    /**
+     * Waits until no other thread is compressing a segment. Call this after stopping the background task, which also
+     * cancels a running {@link #packAll}.
+     */
+    @SuppressWarnings("LockNotBeforeTry") // Nothing runs under the lock, so no try block is needed.
     public void stop() {
         working.lock();
         working.unlock();
     }
 
     /**
-     * Packs all sealed segments in this thread, without pauses. The database must be open for writing.
+     * Compresses all sealed segments on the calling thread, without pauses. The database must be open for writing.
      *
-     * @throws IOException for the first segment that could not be packed, after the others were tried
+     * @throws IOException for the first segment that could not be compressed, after the others have been tried
      */
     public void packAll() throws IOException {
         state.checkWritable();
@@ -193,31 +219,32 @@ public final class SegmentPacker {
             if (result == Result.DONE) {
                 return;
             } else if (result != Result.BUSY) {
-                throw new IOException(result == Result.NO_ROOM ? noRoom(number) : linked(number));
+                throw new IOException(result == Result.NO_ROOM ? noSpaceMessage(number) : symbolicLinkMessage(number));
             }
         }
         throw new IOException(
                 segments.path(number) + " remains uncompressed, because erasures keep changing it. Try again later");
     }
 
-    /** Looks at one segment. */
+    /** Runs one step of the background task: tries to compress the next new segment, or else one whose retry is due. */
     private StepResult step() {
         long number = next < segments.segments() ? next : dueRetry();
         if (number == 0 || state.hasFailed()) {
             return StepResult.DONE;
         }
-        // A crash or a failed write can leave a value half erased, until the erasure is repeated.
+        // A pending erasure may have left a value partly overwritten after a crash or a failed write. That looks like
+        // corruption until the erasure is repeated.
         boolean mayBeHalfErased = state.index().erasures().pending() > 0;
         StepResult outcome = StepResult.MORE;
         try {
             Result result = pack(number, true);
             if (result == Result.NO_ROOM) {
-                return StepResult.paused(noRoom(number)).nextIn(Duration.ofSeconds(30));
+                return StepResult.paused(noSpaceMessage(number)).nextIn(Duration.ofSeconds(30));
             } else if (result == Result.BUSY) {
                 retry(number, null);
             } else if (result == Result.LINKED) {
                 retries.remove(number);
-                LOG.warn("{}", linked(number));
+                LOG.warn("{}", symbolicLinkMessage(number));
             }
         } catch (CorruptionException e) {
             retry(
@@ -226,7 +253,7 @@ public final class SegmentPacker {
                             ? null
                             : "a segment remains uncompressed. Run 'verify': " + e.getMessage());
         } catch (IOException e) {
-            // One failure alarms nobody. It may hit the next segment too, so that one waits.
+            // Report only a repeated failure. Also delay the next segment, because it may fail in the same way.
             retry(number, retries.containsKey(number) ? failure(number, e) : null);
             outcome = outcome.nextIn(RETRY_SOON);
         }
@@ -240,7 +267,7 @@ public final class SegmentPacker {
                 : segments.path(number) + " remains uncompressed. Check the disk and the file's permissions: " + cause;
     }
 
-    /** A segment whose pause is over, or 0. */
+    /** Returns the number of the first segment whose retry is due, or 0 if there is none. */
     private long dueRetry() {
         return retries.entrySet().stream()
                 .filter(each -> each.getValue().isDue())
@@ -267,12 +294,12 @@ public final class SegmentPacker {
         return null;
     }
 
-    private String noRoom(long number) {
+    private String noSpaceMessage(long number) {
         return "the disk has no room, apart from its reserve, for a compressed copy of " + segments.path(number)
                 + ". Free some space";
     }
 
-    private String linked(long number) {
+    private String symbolicLinkMessage(long number) {
         return segments.path(number)
                 + " remains uncompressed, because it is a symbolic link. Put the file itself there to compress it";
     }
@@ -311,7 +338,7 @@ public final class SegmentPacker {
         if (replacement.isSymbolicLink()) {
             throw new GivenUp(Result.LINKED);
         }
-        checkRoom(fileSystem.size(path));
+        checkFreeSpace(fileSystem.size(path));
         if (!marked) {
             if (!PackingMark.PACKED.isIn(fileSystem, directory)) {
                 PackingMark.PACKED.set(fileSystem, directory, true);
@@ -336,18 +363,21 @@ public final class SegmentPacker {
         }
     }
 
-    private void checkRoom(long bytes) throws IOException {
-        if (state.writableBytes() >= bytes + ROOM_MIN) {
+    private void checkFreeSpace(long bytes) throws IOException {
+        if (state.writableBytes() >= bytes + FREE_SPACE_MARGIN) {
             return;
         }
-        // Maps may still hold the room of the segments that were packed before.
-        long unused = fileSystem.usableSpace(directory, fileSystem.usableSpace(directory) + bytes + ROOM_MIN);
-        if (state.writableBytes() < bytes + ROOM_MIN) {
+        // Asking for more than is free releases the space of replaced segments that are still memory-mapped.
+        long unused = fileSystem.usableSpace(directory, fileSystem.usableSpace(directory) + bytes + FREE_SPACE_MARGIN);
+        if (state.writableBytes() < bytes + FREE_SPACE_MARGIN) {
             throw new GivenUp(Result.NO_ROOM);
         }
     }
 
-    /** Cuts the work on a segment into slices, and gives way between them. */
+    /**
+     * The progress callback for compressing one segment. It aborts if an erasure needs the segment. After each slice of
+     * work, it also checks for shutdown and disk space, and may pause for writers.
+     */
     private final class Slices implements LongConsumer {
         private final boolean pausing;
         private long bytes;
@@ -373,7 +403,7 @@ public final class SegmentPacker {
                 pause();
             }
             try {
-                checkRoom(bytes);
+                checkFreeSpace(bytes);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -383,7 +413,7 @@ public final class SegmentPacker {
         private void pause() {
             long written = state.published().entries() - entries;
             entries += written;
-            long longest = Math.min(PAUSE_NANOS_MAX, PAUSE_PARTS * (Duty.MACHINE.nanos() - begunAt));
+            long longest = Math.min(PAUSE_NANOS_MAX, PAUSE_RATIO_MAX * (Duty.MACHINE.nanos() - begunAt));
             duty.throttle(Duration.ofNanos(Math.min(longest, written * PAUSE_NANOS_PER_ENTRY)));
             begunAt = Duty.MACHINE.nanos();
         }

@@ -42,33 +42,40 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What operators do with a server. Most of it needs the role {@code admin}. Reports are maps with the fields that the
- * server's {@code /docs} describes: strings, numbers, booleans, lists, and maps of them.
+ * The administrative operations of a server, obtained from {@link BlockDbClient#admin}. Most of them need the role
+ * {@code admin}. Reports are returned as maps of strings, numbers, booleans, lists and further maps, with the fields
+ * that the server's {@code /docs} page describes.
  *
- * <p>Adding a principal, creating a token, rotating a key, a backup, changing retention, releasing a hold and removing
- * a member are not repeated once they may have arrived. They then fail with an {@link OutcomeUnknownException}.
+ * <p>Some calls are not idempotent: adding a principal or group, creating a token, preparing or rotating a key, making
+ * a backup, changing retention, releasing a hold and removing a member. The client does not retry these once the
+ * request may have reached the server, and throws an {@link OutcomeUnknownException} instead.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 public final class Admin {
     private final ClientCallExecutor runner;
     private final @Nullable LedgerId ledger;
 
     /**
-     * A token that was just created.
+     * A newly created API token, with its secret.
      *
-     * @param token what the server keeps about it
-     * @param secret the token itself, which cannot be shown again
+     * @param token the token's metadata, as the server stores it
+     * @param secret the string that a client presents to authenticate. The server cannot show it again
      */
     public record IssuedToken(ApiToken token, String secret) {
-        /** Leaves out the secret. */
+        /** Returns the token's id, without the secret. */
         @Override
         public String toString() {
             return "token " + token.id();
         }
     }
 
-    /** @param ledger the ledger that the client's keys belong to, or null */
+    /**
+     * Creates the administrative interface of a client.
+     *
+     * @param ledger the first ledger of the client's verifier keys, to which erasures, retention changes and holds are
+     *     addressed; null if the client has no keys
+     */
     Admin(ClientCallExecutor runner, @Nullable LedgerId ledger) {
         this.runner = runner;
         this.ledger = ledger;
@@ -76,55 +83,84 @@ public final class Admin {
 
     // ---- Principals and tokens
 
-    /** All principals, including removed ones. */
+    /** Returns all principals (users and service accounts), including removed ones. */
     public List<Principal> principals() {
         return runner.call(AccountCalls.principals());
     }
 
-    /** Adds a principal without rights. The other methods take its {@link Principal#id}. */
+    /**
+     * Adds a principal without permissions, and returns it. Pass its {@link Principal#id}, not its name, to the other
+     * methods of this class.
+     */
     public Principal addPrincipal(String name) {
         return runner.call(AccountCalls.add(name, null));
     }
 
-    /** As {@link #principals}, with their subjects and groups of single sign-on. */
+    /**
+     * Returns all principals, including removed ones, each with the single sign-on subject or group that it is linked
+     * to, if any.
+     */
     public List<Account> accounts() {
         return runner.call(AccountCalls.accounts());
     }
 
-    /** Adds a principal without rights that stands for a group. Its members get what you grant to it. */
+    /**
+     * Adds a principal that represents a single sign-on group, and returns it. It starts without permissions. The
+     * group's members get the roles that you grant to it.
+     */
     public Principal addGroup(String name, Group group) {
         return runner.call(AccountCalls.addGroup(name, group.issuer(), group.claim(), group.value()));
     }
 
-    /** Grants a role, and returns the changed principal. */
+    /**
+     * Grants a role to a principal, and returns the updated principal.
+     *
+     * @param principal the {@link Principal#id}
+     */
     public Principal grant(String principal, Grant grant) {
         return runner.call(AccountCalls.grant(principal, grant));
     }
 
-    /** Revokes a role, and returns the changed principal. */
+    /**
+     * Revokes a role from a principal, and returns the updated principal.
+     *
+     * @param principal the {@link Principal#id}
+     */
     public Principal revoke(String principal, Grant grant) {
         return runner.call(AccountCalls.revoke(principal, grant));
     }
 
-    /** Removes a principal, and erases its credentials. */
+    /**
+     * Removes a principal, and erases its credentials.
+     *
+     * @param principal the {@link Principal#id}
+     */
     public void removePrincipal(String principal) {
         ResponseFields unused = runner.call(AccountCalls.remove(principal));
     }
 
-    /** Sets the password of a principal. The array is not kept. */
+    /**
+     * Sets the password of a principal.
+     *
+     * @param principal the {@link Principal#id}
+     * @param password the new password. The client keeps no reference to the array, so you can clear it afterwards
+     */
     public void setPassword(String principal, char[] password) {
         ResponseFields unused = runner.call(AccountCalls.setPassword(principal, password));
     }
 
-    /** The tokens of all principals, including revoked ones. */
+    /** Returns the API tokens of all principals, including revoked ones, without their secrets. */
     public List<ApiToken> tokens() {
         return runner.call(AccountCalls.tokens());
     }
 
     /**
-     * Creates a token.
+     * Creates an API token for a principal, and returns it with its secret.
      *
-     * @param lifetime in whole seconds; zero means until it is revoked
+     * @param principal the {@link Principal#id}
+     * @param label a description that helps people to recognise the token
+     * @param lifetime how long the token is valid, in whole seconds; zero means until it is revoked
+     * @throws IllegalArgumentException if the lifetime is negative or has a fraction of a second
      */
     public IssuedToken createToken(String principal, String label, Duration lifetime) {
         if (lifetime.getSeconds() < 0 || lifetime.getNano() != 0) {
@@ -134,14 +170,17 @@ public final class Admin {
         return runner.call(AccountCalls.createToken(principal, label, lifetime.toSeconds(), IssuedToken::new));
     }
 
-    /** Revokes the token with an {@link ApiToken#id}. */
+    /** Revokes the API token that has the given {@link ApiToken#id}. */
     public void revokeToken(String id) {
         ResponseFields unused = runner.call(AccountCalls.revokeToken(id));
     }
 
     // ---- Data
 
-    /** The approximate size of each table whose size the caller may know. */
+    /**
+     * Returns the approximate number of entries in each table, by table name. Tables whose size the caller is not
+     * permitted to see are omitted.
+     */
     public Map<String, TableSize> tableSizes() {
         Map<String, TableSize> sizes = new TreeMap<>();
         for (StoreSnapshot.Table table :
@@ -154,9 +193,10 @@ public final class Admin {
     }
 
     /**
-     * Like {@link BlockDbClient#erase}, with a report of the copies and the members that may still have the value.
+     * Erases the value of one entry permanently, like {@link BlockDbClient#erase}, and returns the server's report. The
+     * report lists the copies and the cluster members that may still have the value.
      *
-     * @param wait how long the server waits for the members of its cluster
+     * @param wait how long the server waits for the members of its cluster to complete the erasure
      */
     public Map<String, Object> erase(Key key, long sequence, String reason, Duration wait) {
         return runner.call(AdminCalls.erase(key.tableName(), key.bytes(), sequence, reason, Author.NONE, wait)
@@ -166,10 +206,10 @@ public final class Admin {
     }
 
     /**
-     * Like {@link BlockDbClient#eraseRevisions}, with the report of {@link #erase}, and with the number of values that
-     * remain.
+     * Erases the values of all revisions of a key, or of all but the newest, like {@link BlockDbClient#eraseRevisions}.
+     * Returns the same report as {@link #erase}, plus the number of values that remain.
      *
-     * @param wait how long the server waits for the members of its cluster
+     * @param wait how long the server waits for the members of its cluster to complete the erasure
      */
     public Map<String, Object> eraseRevisions(Key key, RevisionScope scope, String reason, Duration wait) {
         return runner.call(AdminCalls.eraseRevisions(key.tableName(), key.bytes(), scope, reason, Author.NONE, wait)
@@ -179,14 +219,20 @@ public final class Admin {
     }
 
     /**
-     * The erasures of all ledgers, or only those whose bytes are not gone yet. {@link #scanErasures} needs less memory.
+     * Returns the erasures of all shards in one list. {@link #scanErasures} needs less memory.
+     *
+     * @param pendingOnly whether to list only the erasures whose bytes have not been removed yet
      */
     public List<Erasure> erasures(boolean pendingOnly) {
         return StreamSupport.stream(scanErasures(pendingOnly).spliterator(), false)
                 .toList();
     }
 
-    /** Like {@link #erasures}, but requests one page after the other while you iterate. */
+    /**
+     * Lists the erasures of all shards, fetching one page at a time as you iterate.
+     *
+     * @param pendingOnly whether to list only the erasures whose bytes have not been removed yet
+     */
     public Iterable<Erasure> scanErasures(boolean pendingOnly) {
         return () -> new ConcatenatedIterator<>(ledgers().stream()
                 .map(id -> pagesOf(new ErasureList(id, pendingOnly)))
@@ -203,23 +249,32 @@ public final class Admin {
     }
 
     /**
-     * Makes the server write a backup, or bring one up to date.
+     * Makes the server create a snapshot backup, or update an existing one, and returns its report.
      *
-     * @param name its name in the server's {@code backup_dir}
-     * @param longest how long it may take
+     * @param name the name of the backup within the server's {@code backup_dir}
+     * @param longest the timeout of the request
      */
     public BackupReport backup(String name, Duration longest) {
         return runner.call(AdminCalls.backup(name).within(longest));
     }
 
-    /** Like {@link BlockDbClient#verify}, for a part of the ledger, or against the checkpoints of the scope. */
+    /**
+     * Makes the server verify its ledger, like {@link BlockDbClient#verify}, but does not send the remembered
+     * checkpoint.
+     *
+     * @param scope the part of the ledger to verify, and any checkpoints to compare it with
+     * @param longest the timeout of each attempt
+     */
     public VerifyResult verify(VerifyScope scope, Duration longest) {
         return runner.call(AdminCalls.verify(scope, null).within(longest).map(ResultConverter::verified));
     }
 
     // ---- Retention and legal holds
 
-    /** The retention rule of each table that has one, and that the caller may use. */
+    /**
+     * Returns the retention rules by table name. Omits tables without a rule, and those that the caller has no
+     * permission for.
+     */
     public Map<String, RetentionRule> retentionRules() {
         Map<String, RetentionRule> rules = new TreeMap<>();
         for (StoreSnapshot.Table table :
@@ -232,17 +287,21 @@ public final class Admin {
     }
 
     /**
-     * Refuses the erasure of a table's values until they have an age, and returns the table's rule. The period can only
-     * grow. {@link RetentionRule#period} reads one such as {@code 10y}.
+     * Sets a table's minimum retention period, and returns the table's new retention rule. The server rejects the
+     * erasure of a value that is younger than this period.
+     *
+     * @param period the minimum retention period, which can be extended but never shortened.
+     *     {@link RetentionRule#period} parses a string such as {@code 10y}
      */
     public RetentionRule keep(String table, Duration period) {
         return retain(Operation.SetRetention.of(TableName.of(table), period, null));
     }
 
     /**
-     * Has the server erase an erasable table's values once they have an age, and returns the table's rule.
+     * Makes the server automatically erase the values of an erasable table once they reach a given age, and returns the
+     * table's new retention rule.
      *
-     * @param period zero switches this off
+     * @param period the age at which a value is erased; zero disables automatic erasure
      */
     public RetentionRule eraseAfter(String table, Duration period) {
         return retain(Operation.SetRetention.of(TableName.of(table), null, period));
@@ -253,20 +312,22 @@ public final class Admin {
     }
 
     /**
-     * Stops all erasure of some keys' values until the hold is released. Placing the same hold again has no effect.
+     * Places a legal hold, which prevents all erasure of the covered keys' values until it is released. Placing the
+     * same hold again has no effect.
      *
-     * @param prefix of the keys; empty for all keys of the table
-     * @return sequence number of the hold's entry, in the first ledger
+     * @param name the name of the hold, for {@link #releaseHold}
+     * @param prefix the prefix of the covered keys; empty for all keys of the table
+     * @return the sequence number of the entry that records the hold; with shards, in the first ledger
      */
     public long placeHold(String name, String table, byte[] prefix, String reason) {
         return entry(AdminCalls.placeHold(new Operation.PlaceHold(name, TableName.of(table), prefix, reason)));
     }
 
     /**
-     * Releases a hold.
+     * Releases the legal hold with the given name.
      *
-     * @param reason may be empty
-     * @return sequence number of the entry that releases it, in the first ledger
+     * @param reason why the hold is released; may be empty
+     * @return the sequence number of the entry that records the release; with shards, in the first ledger
      */
     public long releaseHold(String name, String reason) {
         return entry(AdminCalls.releaseHold(new Operation.ReleaseHold(name, reason)));
@@ -277,33 +338,35 @@ public final class Admin {
                 .sequence();
     }
 
-    /** The holds that stand, sorted by name. Auditors may ask too. */
+    /** Returns the active legal holds, sorted by name. Auditors may also call this method. */
     public List<Hold> holds() {
         return runner.call(AdminCalls.holds(null));
     }
 
     // ---- Signing keys
 
-    /** The keys that sign or have signed, of all ledgers. */
+    /** Returns the public halves of the current and retired signing keys of all ledgers. */
     public List<LedgerKey> signingKeys() {
         return ofEachLedger(id -> new ProofCalls(id, false).keys());
     }
 
     /**
-     * Adds the next key of the member that answers. The old key signs until {@link #rotateKey}, so that clients can get
-     * the new one first.
+     * Prepares a key rotation by adding the next signing key of the member that handles the request. The old key keeps
+     * signing until {@link #rotateKey}, so that you can distribute the new public key first.
      *
-     * @param of the ledger, such as {@link Commit#ledgerId}
+     * @param of the ledger whose key is prepared, such as {@link Commit#ledgerId}
      */
     public KeyRotation prepareKey(LedgerId of) {
         return runner.call(new ProofCalls(of, false).prepareKey());
     }
 
     /**
-     * Changes the key that signs. Clients that check proofs then need the new key too.
+     * Rotates the signing key of the member that handles the request. Clients that check proofs then also need the new
+     * public key.
      *
-     * @param of the ledger, such as {@link Commit#ledgerId}
-     * @param lost whether no key can sign any more, so that nothing proves the new one
+     * @param of the ledger whose key is rotated, such as {@link Commit#ledgerId}
+     * @param lost true if no existing key can sign any more. No old key then signs the transition, so nothing
+     *     authenticates the new key
      */
     public KeyRotation rotateKey(LedgerId of, boolean lost) {
         return runner.call(new ProofCalls(of, false).rotateKey(lost));
@@ -311,22 +374,22 @@ public final class Admin {
 
     // ---- The server and its cluster
 
-    /** The server's {@code /health}, also if it is not healthy. */
+    /** Returns the server's {@code /health} report, even if the server is unhealthy. */
     public Map<String, Object> health() {
         return report("/health");
     }
 
-    /** The members of the cluster, its leader and its shards: {@code /cluster/status}. */
+    /** Returns the {@code /cluster/status} report: the cluster's members, leader and shards. */
     public Map<String, Object> clusterStatus() {
         return report("/cluster/status");
     }
 
-    /** The cluster's {@code /cluster/health}, also if it is not healthy. */
+    /** Returns the {@code /cluster/health} report, even if the cluster is unhealthy. */
     public Map<String, Object> clusterHealth() {
         return report("/cluster/health");
     }
 
-    /** The moves of shards that are under way or planned: {@code /cluster/balance}. */
+    /** Returns the {@code /cluster/balance} report: the moves of shard replicas that are in progress or planned. */
     public Map<String, Object> clusterBalance() {
         return report("/cluster/balance");
     }
@@ -336,11 +399,12 @@ public final class Admin {
     }
 
     /**
-     * Adds a running server to the cluster, and returns when it is a member.
+     * Adds a running server to the cluster, and waits until it is a member.
      *
-     * @param address its address for clients, such as {@code 10.0.0.4:8080}
-     * @param raftAddress its address for the other members, or null for the usual port
-     * @param longest how long it may take to copy the ledger
+     * @param node the new member's {@code node_id}
+     * @param address the new member's address for clients, such as {@code 10.0.0.4:8080}
+     * @param raftAddress the new member's address for Raft traffic, or null for the default port
+     * @param longest the timeout of each attempt, which must allow for copying the ledger
      */
     public void addMember(String node, String address, @Nullable String raftAddress, Duration longest) {
         ResponseFields unused =
@@ -348,23 +412,27 @@ public final class Admin {
     }
 
     /**
-     * Removes a member from the cluster.
+     * Removes a member from the cluster, and waits until that change is committed.
      *
-     * @param longest how long it may take
-     * @throws RefusedException also while shards of the member still move. {@link #clusterStatus} shows them
+     * @param node the member's {@code node_id}
+     * @param longest the timeout of the request
+     * @throws RefusedException if the server rejects the request, for example while the member's shards are still being
+     *     moved. {@link #clusterStatus} shows those shards
      */
     public void removeMember(String node, Duration longest) {
         ResponseFields unused = runner.call(AdminCalls.removeMember(node).within(longest));
     }
 
-    /** Asks each ledger for a list, and joins the lists. */
-    private <T> List<T> ofEachLedger(Function<@Nullable LedgerId, ApiCall<List<T>>> question) {
+    /** Sends a request to each ledger, and concatenates the returned lists. */
+    private <T> List<T> ofEachLedger(Function<@Nullable LedgerId, ApiCall<List<T>>> request) {
         return ledgers().stream()
-                .flatMap(each -> runner.call(question.apply(each)).stream())
+                .flatMap(each -> runner.call(request.apply(each)).stream())
                 .toList();
     }
 
-    /** The ledgers of the shards, or one null without shards. */
+    /**
+     * Returns the ids of all shards' ledgers. Without shards, returns a single null, which addresses the only ledger.
+     */
     private List<? extends @Nullable LedgerId> ledgers() {
         Optional<List<LedgerId>> shards = runner.call(ProofCalls.USUAL.layout())
                 .map(receipt -> TrustedDatabase.layout(receipt).ledgers());
@@ -372,10 +440,10 @@ public final class Admin {
     }
 
     /**
-     * Walks several listings, one after the other. The iterator of {@code Stream.flatMap} would load each of them
-     * whole.
+     * Concatenates several iterators lazily. The iterator of {@code Stream.flatMap} would load each listing into memory
+     * as a whole.
      *
-     * <p>Threading: one thread at a time.
+     * <p>Not thread-safe.
      */
     private static final class ConcatenatedIterator<T> implements Iterator<T> {
         private final Deque<Iterator<T>> parts;

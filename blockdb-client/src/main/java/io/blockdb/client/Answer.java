@@ -4,17 +4,24 @@ import io.blockdb.proof.ProvedRevision;
 import java.util.Optional;
 
 /**
- * The rows of a verified or proved read. Each row is checked before it is handed out. A list is fetched as it is
- * needed, so its iterator can throw {@link BlockDbClientException}s too. All iterators share one position.
+ * The result of a verified or proved read. Each row is checked before it is returned. Rows are fetched lazily, so
+ * iterating can also throw a {@link BlockDbClientException}. The result can be iterated only once, because all its
+ * iterators share one position.
  *
- * <p>Only a history has deletions and expired revisions. This machine's clock decides what has expired.
+ * <p>Deletions and expired revisions appear only in the result of a history read. Expiry is evaluated with this
+ * machine's clock.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public interface Answer extends Iterable<ProvedRevision> {
-    /** The first row. For a question about one key, empty means that the key is absent. */
+    /**
+     * Returns the first row, or empty if there are no rows. For a read of one key, empty means that the key is absent.
+     */
     Optional<ProvedRevision> first();
 
-    /** What the answer rests on, and what is not proved. Checks and skips the rows that were not read yet. */
+    /**
+     * Returns the keys and blocks that the result is based on, and what remains unproved. First checks and discards any
+     * rows that have not been read yet, so call it after iterating.
+     */
     Verdict verdict();
 }

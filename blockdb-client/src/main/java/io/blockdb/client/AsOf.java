@@ -11,17 +11,23 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The moment that a read asks about.
+ * The point in time at which a read sees the database: the present, a timestamp, or block heights.
  *
- * @param heights the newest block to see: one for each shard, or one for the ledger of a key. Otherwise empty
- * @param time the time to see, or null
- * @param sinceExpired whether the entries show that have expired since. A verified or proved read needs a time for that
+ * @param heights the height of the last visible block, inclusive: one for each shard, or one for the ledger of the key
+ *     that is read. Empty for a timestamp or the present
+ * @param time the timestamp to read at; null for heights or the present
+ * @param sinceExpired whether to include entries that were live at this point in time but have expired since. In a
+ *     verified or proved read, this requires a timestamp
  */
 public record AsOf(List<Long> heights, @Nullable Instant time, boolean sinceExpired) {
-    /** The present. */
+    /** The current state of the database. */
     public static final AsOf NOW = new AsOf(List.of(), null);
 
-    /** @throws IllegalArgumentException if there are both heights and a time, or a height is negative */
+    /**
+     * Validates the point in time, and copies the heights.
+     *
+     * @throws IllegalArgumentException if both heights and a time are given, or a height is negative
+     */
     public AsOf {
         heights = List.copyOf(heights);
         if (time != null && !heights.isEmpty()) {
@@ -32,19 +38,24 @@ public record AsOf(List<Long> heights, @Nullable Instant time, boolean sinceExpi
         }
     }
 
-    /** A moment without the entries that have expired since. */
+    /** Creates a point in time whose reads omit the entries that have expired since. */
     public AsOf(List<Long> heights, @Nullable Instant time) {
         this(heights, time, false);
     }
 
-    /** The same moment with the entries that have expired since. */
+    /**
+     * Returns a copy whose reads also include the entries that were live at this point in time but have expired since.
+     * Has no effect on {@link #NOW}.
+     */
     public AsOf withSinceExpired() {
         return new AsOf(heights, time, !equals(NOW));
     }
 
     /**
-     * The time at which a verified or proved read judges expiry.
+     * Returns the time at which a verified or proved read evaluates expiry: {@link #time} if {@link #sinceExpired} is
+     * set, and otherwise {@code now}.
      *
+     * @throws IllegalArgumentException if {@link #sinceExpired} is set without a time
      * @hidden
      */
     @Internal
@@ -57,7 +68,7 @@ public record AsOf(List<Long> heights, @Nullable Instant time, boolean sinceExpi
     }
 
     /**
-     * The same moment for a store.
+     * Converts this point in time to the service layer's {@link ReadPoint}.
      *
      * @hidden
      */
@@ -69,15 +80,17 @@ public record AsOf(List<Long> heights, @Nullable Instant time, boolean sinceExpi
         return point.sinceExpired(sinceExpired);
     }
 
-    /** The state after the block of this height. */
+    /** Returns the point in time just after the block with the given height. */
     public static AsOf height(long height) {
         return new AsOf(List.of(height), null);
     }
 
     /**
-     * The state of all shards at the {@link Page#cut} of an earlier answer, such as {@code 12.40.7}.
+     * Returns the point in time of a cross-shard snapshot.
      *
-     * @throws IllegalArgumentException if the text is not a cut
+     * @param cut the {@link Page#cut} of an earlier result: one height for each shard, separated by dots, such as
+     *     {@code 12.40.7}
+     * @throws IllegalArgumentException if the string does not have that form
      */
     public static AsOf cut(String cut) {
         if (!cut.matches("[0-9]{1,16}(\\.[0-9]{1,16}){0,63}")) {
@@ -87,12 +100,15 @@ public record AsOf(List<Long> heights, @Nullable Instant time, boolean sinceExpi
         return new AsOf(Arrays.stream(cut.split("\\.", -1)).map(Long::valueOf).toList(), null);
     }
 
-    /** The state of a past time, by the clock of the ledger's writer. */
+    /**
+     * Returns the point in time of a past timestamp. It is compared with the blocks' timestamps, which come from the
+     * clock of the ledger's writer.
+     */
     public static AsOf time(Instant time) {
         return new AsOf(List.of(), time);
     }
 
-    /** The time, the heights with dots between them, or {@code now}. */
+    /** Returns the timestamp, the heights separated by dots, or {@code now}. */
     @Override
     public String toString() {
         if (time != null) {

@@ -11,40 +11,44 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes that are committed together or not at all: {@code new Batch().put(Key.of("a"), "1").delete(Key.of("t", "b"))}.
- * At most 10,000 operations and 8 MiB of keys and values, unless the server allows less. Arrays are not copied and must
- * not change until the write is answered.
+ * A list of writes that {@link BlockDbClient#write} commits atomically:
+ * {@code new Batch().put(Key.of("a"), "1").delete(Key.of("t", "b"))}. A batch holds at most 10,000 operations and 8 MiB
+ * of keys and values, unless the server has lower limits. Byte arrays are not copied, and must not be modified until
+ * the write has completed.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class Batch {
     private static final Pattern IDEMPOTENCY_KEY = Pattern.compile("[\\x21-\\x7e]{1,128}");
 
     private final List<Operation> operations = new ArrayList<>();
-    /** For each key with a condition, the expected sequence number, or {@link Write#ABSENT}. */
+    /**
+     * The sequence number that each key with a condition must have, or {@link Write#ABSENT} if the key must be absent.
+     */
     private final Map<Key, Long> conditions = new HashMap<>(0);
 
     private @Nullable String idempotencyKey;
     private Author onBehalfOf = Author.NONE;
 
-    /** One write. Its value is null for a delete, and its lifetime is 0 if it does not expire. */
+    /** A put or a delete. The value is null for a delete, and {@code ttlSeconds} is 0 if the entry never expires. */
     private record Operation(Key key, byte @Nullable [] value, long ttlSeconds) {}
 
-    /** Puts a key. */
+    /** Adds a put of a key and its value, and returns this batch. */
     public Batch put(Key key, byte[] value) {
         operations.add(new Operation(key, value, 0));
         return this;
     }
 
-    /** Puts a key; the value is the text in UTF-8. */
+    /** Adds a put whose value is a string, encoded as UTF-8, and returns this batch. */
     public Batch put(Key key, String value) {
         return put(key, StrictText.utf8(value));
     }
 
     /**
-     * Puts a key of a versioned table. The revision expires some time after it was written.
+     * Adds a put whose revision expires, and returns this batch. The table must be versioned.
      *
-     * @param timeToLive at least one second, in whole seconds
+     * @param timeToLive how long after the write the revision expires
+     * @throws IllegalArgumentException unless {@code timeToLive} is a whole number of seconds, at least one
      */
     public Batch put(Key key, byte[] value, Duration timeToLive) {
         if (timeToLive.getSeconds() < 1 || timeToLive.getNano() != 0) {
@@ -55,18 +59,23 @@ public final class Batch {
         return this;
     }
 
-    /** Deletes a key of a versioned table: from then on it reads as absent, but its history stays. */
+    /**
+     * Adds a delete, and returns this batch. The table must be versioned. A deleted key reads as absent, but keeps its
+     * history.
+     */
     public Batch delete(Key key) {
         operations.add(new Operation(key, null, 0));
         return this;
     }
 
     /**
-     * Writes the batch only if nobody has changed a key since it was read. Otherwise nothing is written, and the call
-     * fails with a {@link RefusedException} that says so ({@link RefusedException#isConditionFailed}).
+     * Adds a compare-and-swap condition: the batch commits only if the key has not changed since you read it. Otherwise
+     * nothing is written, and the write throws a {@link RefusedException} for which
+     * {@link RefusedException#isConditionFailed} is true.
      *
      * @param key a key that the batch writes
-     * @param sequence sequence number of the revision that was read
+     * @param sequence the sequence number of the revision that you read
+     * @throws IllegalArgumentException if the sequence number is below 1, or the key already has a different condition
      */
     public Batch expect(Key key, long sequence) {
         if (sequence < 1) {
@@ -75,7 +84,14 @@ public final class Batch {
         return condition(key, sequence);
     }
 
-    /** Writes the batch only if a key is absent: never written, deleted or expired. As {@link #expect}. */
+    /**
+     * Adds the condition that a key is absent: never written, deleted or expired. If the key exists, nothing is
+     * written, and the write throws a {@link RefusedException} for which {@link RefusedException#isConditionFailed} is
+     * true.
+     *
+     * @param key a key that the batch writes
+     * @throws IllegalArgumentException if the key already has a different condition
+     */
     public Batch expectAbsent(Key key) {
         return condition(key, Write.ABSENT);
     }
@@ -89,11 +105,13 @@ public final class Batch {
     }
 
     /**
-     * Sets an idempotency key. If the same write is repeated within 24 hours, even by another process, the server
-     * answers with the first commit and writes nothing. The client generates a key for every write that needs one, so
-     * this is needed only to repeat a write after an {@link OutcomeUnknownException}.
+     * Sets the batch's idempotency key (request id). If the same write is sent again with this key within 24 hours,
+     * even by another process, the server returns the original commit and writes nothing. The client generates a key
+     * for every write that needs one, so you need this method only to resend a write after an
+     * {@link OutcomeUnknownException}.
      *
      * @param key 1 to 128 printable ASCII characters without spaces
+     * @throws IllegalArgumentException if the key does not have that form
      */
     public Batch idempotencyKey(String key) {
         if (!IDEMPOTENCY_KEY.matcher(key).matches()) {
@@ -105,11 +123,12 @@ public final class Batch {
     }
 
     /**
-     * Records an end user in each entry, beside the caller. A batch with an earlier idempotency key must repeat both
-     * texts.
+     * Names the end user on whose behalf the batch is written. Each entry records that user in addition to the calling
+     * principal. If you resend a batch under its idempotency key, pass the same end user and reference, or it counts as
+     * a new write.
      *
-     * @param reference such as the number of a ticket, or null
-     * @throws IllegalArgumentException if {@link Author#onBehalfOf} refuses a text
+     * @param reference a reason for the change, such as a ticket number, or null for none
+     * @throws IllegalArgumentException if {@link Author#onBehalfOf} rejects either string
      */
     public Batch onBehalfOf(String endUser, @Nullable String reference) {
         return by(Author.onBehalfOf(endUser, reference));
@@ -124,26 +143,27 @@ public final class Batch {
         return onBehalfOf;
     }
 
-    /** Number of operations. */
+    /** Returns the number of puts and deletes in this batch. */
     public int size() {
         return operations.size();
     }
 
     /**
-     * The operations with their conditions.
+     * Returns the operations in their wire form, each condition attached to the first operation on its key.
      *
-     * @throws IllegalArgumentException if there are none, or a condition is on a key that the batch does not write
+     * @throws IllegalArgumentException if the batch is empty, or has a condition on a key that it does not write
      */
     List<Write> writes() {
-        Map<Key, Long> left = new HashMap<>(conditions);
+        Map<Key, Long> unattached = new HashMap<>(conditions);
         List<Write> writes = new ArrayList<>(operations.size());
         for (Operation each : operations) {
             Key key = each.key();
-            writes.add(new Write(key.tableName(), key.bytes(), each.value(), each.ttlSeconds(), 0, left.remove(key)));
+            writes.add(new Write(
+                    key.tableName(), key.bytes(), each.value(), each.ttlSeconds(), 0, unattached.remove(key)));
         }
-        if (!left.isEmpty()) {
+        if (!unattached.isEmpty()) {
             throw new IllegalArgumentException(
-                    "the batch has a condition on " + left.keySet() + " and does not write it");
+                    "the batch has a condition on " + unattached.keySet() + " and does not write it");
         }
         if (writes.isEmpty()) {
             throw new IllegalArgumentException("the batch is empty");

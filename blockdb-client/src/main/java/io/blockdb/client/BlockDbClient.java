@@ -49,24 +49,27 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of a BlockDB server.
+ * A client of a BlockDB server or cluster. Create one with {@link #builder}.
  *
- * <p><b>Retries.</b> A call that fails on the way is repeated if that is safe, for as long as
- * {@link BlockDbClientBuilder#retryFor} allows, with another server if there are several. No write happens twice. If a
- * write may have been carried out but no answer confirms it, the call fails with {@link OutcomeUnknownException}.
+ * <p><b>Retries.</b> After a lost connection, a timeout or a temporary error, the client retries a call if that is
+ * safe, for as long as {@link BlockDbClientBuilder#retryFor} allows. It fails over to another server if it has several.
+ * Retries never duplicate a write. If a write may have committed but no response confirms it, the call throws an
+ * {@link OutcomeUnknownException}.
  *
- * <p><b>Proofs.</b> With the ledger's verifier keys, {@link #verified}, {@link #proved} and the methods that follow
- * them check what the server returns, and remember the newest checkpoint. One that does not continue it is rejected,
- * whoever signed it: {@link LedgerConflictException} carries both. The results of all other methods are not proved.
+ * <p><b>Proofs.</b> A client that has the ledger's {@linkplain BlockDbClientBuilder#verifierKeys verifier keys} can
+ * check the server's responses, through {@link #verified}, {@link #proved}, {@link #getVerified},
+ * {@link #receipt(Key)}, {@link #bundle(String)}, {@link #endorsed} and {@link #checkpoint}. These methods store the
+ * newest checkpoint, called the <i>remembered</i> one. A checkpoint that does not extend it is rejected, whoever signed
+ * it, with a {@link LedgerConflictException} that contains both. The results of ordinary reads and writes are not
+ * proved.
  *
- * <p><b>Warnings.</b> A read of the past leaves out records that have expired since, and the ledger may have recording
- * gaps. The client reports both to {@link BlockDbClientBuilder#onWarning}, by default to the log.
+ * <p><b>Warnings.</b> A historical read omits records that have expired since, and the ledger may have recording gaps.
+ * The client reports both to {@link BlockDbClientBuilder#onWarning}, which by default logs them.
  *
- * <p><b>Errors</b> are {@link BlockDbClientException}s, which are unchecked. Futures fail with the same exceptions. An
- * interrupt ends a waiting call, and the thread's interrupt flag stays set.
+ * <p><b>Errors</b> are unchecked {@link BlockDbClientException}s. Futures fail with the same exceptions. An interrupt
+ * aborts a blocking call, and the thread's interrupt flag stays set.
  *
- * <p>Threading: safe for use by several threads. One client is enough for a program; it keeps connections open between
- * calls.
+ * <p>Thread-safe. Share one client across the application; it reuses its connections.
  */
 public final class BlockDbClient implements AutoCloseable {
     private final ClientCallExecutor runner;
@@ -90,10 +93,11 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * Builds a client for one server, or for several that serve the same ledger.
+     * Returns a builder for a client of one server, or of several members of one cluster.
      *
-     * @param urls such as {@code http://127.0.0.1:8080}; a path after the port is kept
-     * @throws IllegalArgumentException if there is no address, or one is invalid
+     * @param urls the servers' base URLs, such as {@code http://127.0.0.1:8080}. A path after the port is prefixed to
+     *     every request
+     * @throws IllegalArgumentException if no URL is given, or a URL is invalid
      */
     public static BlockDbClientBuilder builder(String... urls) {
         return new BlockDbClientBuilder(List.of(urls));
@@ -102,144 +106,190 @@ public final class BlockDbClient implements AutoCloseable {
     // ---- Writing
 
     /**
-     * Puts a key, and returns when it is durable. In a write-once table, putting the same value again returns the first
-     * commit.
+     * Writes a value under a key, and waits until the write is durable. In a write-once table, putting the same value
+     * again returns the original commit.
      *
-     * @throws RefusedException if a key of a write-once table already has another value
-     *     ({@link RefusedException#isDuplicateKey}), or for another reason; nothing was written
-     * @throws OutcomeUnknownException if it may have been written
+     * @throws RefusedException if the server rejects the write, for example because a write-once key already has
+     *     another value ({@link RefusedException#isDuplicateKey}). Nothing was written
+     * @throws OutcomeUnknownException if the value may or may not have been written
      */
     public Commit put(Key key, byte[] value) {
         return runner.await(writes.of(new Batch().put(key, value), false));
     }
 
-    /** Like {@link #put(Key, byte[])}; the value is the text in UTF-8. */
+    /** Writes a string, encoded as UTF-8, under a key. Otherwise like {@link #put(Key, byte[])}. */
     public Commit put(Key key, String value) {
         return put(key, StrictText.utf8(value));
     }
 
-    /** Like {@link #put(Key, byte[])}, for the end user of {@link Author#onBehalfOf}. */
+    /**
+     * Writes a value like {@link #put(Key, byte[])}, and records an end user in the entry.
+     *
+     * @param onBehalfOf the end user, from {@link Author#onBehalfOf}
+     */
     public Commit put(Key key, byte[] value, Author onBehalfOf) {
         return runner.await(writes.of(new Batch().put(key, value).by(onBehalfOf), false));
     }
 
-    /** Like {@link #put(Key, String)}, for the end user of {@link Author#onBehalfOf}. */
+    /**
+     * Writes a string like {@link #put(Key, String)}, and records an end user in the entry.
+     *
+     * @param onBehalfOf the end user, from {@link Author#onBehalfOf}
+     */
     public Commit put(Key key, String value, Author onBehalfOf) {
         return put(key, StrictText.utf8(value), onBehalfOf);
     }
 
-    /** Like {@link #put(Key, byte[])}, without waiting. */
+    /** Starts a {@link #put(Key, byte[])} without blocking. The future completes when the write is durable. */
     public CompletableFuture<Commit> putAsync(Key key, byte[] value) {
         return runner.start(writes.of(new Batch().put(key, value), false));
     }
 
     /**
-     * Deletes a key of a versioned table: from then on it reads as absent, but its history stays.
+     * Deletes a key of a versioned table, and waits until the delete is durable. The key then reads as absent, but
+     * keeps its history.
      *
      * @throws RefusedException if the table is write-once, or the key is absent
-     * @throws OutcomeUnknownException if it may have been deleted
+     * @throws OutcomeUnknownException if the key may or may not have been deleted
      */
     public Commit delete(Key key) {
         return runner.await(writes.of(new Batch().delete(key), false));
     }
 
-    /** Like {@link #delete(Key)}, for the end user of {@link Author#onBehalfOf}. */
+    /**
+     * Deletes a key like {@link #delete(Key)}, and records an end user in the entry.
+     *
+     * @param onBehalfOf the end user, from {@link Author#onBehalfOf}
+     */
     public Commit delete(Key key, Author onBehalfOf) {
         return runner.await(writes.of(new Batch().delete(key).by(onBehalfOf), false));
     }
 
-    /** Like {@link #delete(Key)}, without waiting. */
+    /** Starts a {@link #delete(Key)} without blocking. The future completes when the delete is durable. */
     public CompletableFuture<Commit> deleteAsync(Key key) {
         return runner.start(writes.of(new Batch().delete(key), false));
     }
 
     /**
-     * Writes all of a batch or nothing, and returns when it is durable.
+     * Commits a batch atomically, and waits until it is durable.
      *
-     * @throws RefusedException if a rule refuses the batch; {@link RefusedException#operations} lists the operations
-     *     that caused it
-     * @throws OutcomeUnknownException if the whole batch may have been written
+     * @throws RefusedException if the server rejects the batch. Nothing was written, and
+     *     {@link RefusedException#operations} lists the operations that caused the rejection
+     * @throws OutcomeUnknownException if the whole batch may or may not have been written
+     * @throws IllegalArgumentException if the batch is empty, or has a condition on a key that it does not write
      */
     public Commit write(Batch batch) {
         return runner.await(writes.of(batch, true));
     }
 
-    /** Like {@link #write}, without waiting. */
+    /** Starts a {@link #write} without blocking. The future completes when the batch is durable. */
     public CompletableFuture<Commit> writeAsync(Batch batch) {
         return runner.start(writes.of(batch, true));
     }
 
     /**
-     * Erases the value of one entry permanently. Every proof stays valid. The server's warnings of other copies go to
-     * the {@link System.Logger}, and {@link Admin#erase} returns them.
+     * Erases the value of one entry permanently. All proofs stay valid. If the server warns that other copies of the
+     * value may remain, the warnings are logged to the {@link System.Logger} {@code io.blockdb.client};
+     * {@link Admin#erase} returns them instead.
      *
-     * @param sequence sequence number of the entry, as {@link #history} returns it
-     * @param reason stays in the ledger permanently. Readers can test a guess at it, so give a ticket number, and no
-     *     facts
-     * @return sequence number of the entry that records the erasure
-     * @throws RefusedException if there is no such entry, or its table was not erasable when it was written
+     * @param sequence the sequence number of the entry, as {@link #history} returns it
+     * @param reason why the value is erased. It stays in the ledger permanently, and readers can test a guess at it, so
+     *     give a ticket number and no sensitive details
+     * @return the sequence number of the entry that records the erasure
+     * @throws RefusedException if there is no such entry, its table was not erasable when it was written, or a
+     *     retention rule or legal hold protects it
      */
     public long erase(Key key, long sequence, String reason) {
         return erase(key, sequence, reason, Author.NONE);
     }
 
-    /** Like {@link #erase(Key, long, String)}, for the end user of {@link Author#onBehalfOf}. */
+    /**
+     * Erases a value like {@link #erase(Key, long, String)}, and records an end user in the erasure's entry.
+     *
+     * @param onBehalfOf the end user, from {@link Author#onBehalfOf}
+     */
     public long erase(Key key, long sequence, String reason, Author onBehalfOf) {
         return writes.entry(AdminCalls.erase(key.tableName(), key.bytes(), sequence, reason, onBehalfOf, null));
     }
 
     /**
-     * Erases the values of all revisions of a key, or of all but the newest. If one of them cannot be erased, none is.
-     * What is written meanwhile stays. After a failure, repeat the call: it erases what is left, and what was written
-     * since.
+     * Erases the values of all revisions of a key, or of all but the newest. If any of these values cannot be erased,
+     * none is. Revisions written during the call are not erased. After a failure, repeat the call: it erases the
+     * remaining values, including any written since.
      *
-     * @param reason the reason, which is stored in the ledger permanently
-     * @return how many values the last attempt has erased. {@link Admin#eraseRevisions} reports more
-     * @throws RefusedException if the key has no revision, if a value is protected or was written while its table was
-     *     not erasable, or if the server runs release 0.3.0 or an older one
+     * @param scope whether to include the newest revision
+     * @param reason why the values are erased. It stays in the ledger permanently
+     * @return the number of values that the last attempt erased. {@link Admin#eraseRevisions} returns a full report
+     * @throws RefusedException if the key was never written, if a retention rule or legal hold protects a value, if a
+     *     value was written while its table was not erasable, or if the server runs release 0.3.0 or older
      */
     public long eraseRevisions(Key key, RevisionScope scope, String reason) {
         return eraseRevisions(key, scope, reason, Author.NONE);
     }
 
-    /** Like {@link #eraseRevisions(Key, RevisionScope, String)}, for the end user of {@link Author#onBehalfOf}. */
+    /**
+     * Erases revisions like {@link #eraseRevisions(Key, RevisionScope, String)}, and records an end user in the
+     * erasures' entries.
+     *
+     * @param onBehalfOf the end user, from {@link Author#onBehalfOf}
+     */
     public long eraseRevisions(Key key, RevisionScope scope, String reason, Author onBehalfOf) {
         return writes.erased(AdminCalls.eraseRevisions(key.tableName(), key.bytes(), scope, reason, onBehalfOf, null));
     }
 
     // ---- Transactions
 
-    /** Begins a transaction. The caller commits or closes it. */
+    /**
+     * Begins a read-write transaction, which you must commit or close. To retry conflicts automatically, use
+     * {@link #transact(Function)}.
+     */
     public Transaction begin() {
         return begin(Author.NONE);
     }
 
-    /** Like {@link #begin()}, for the end user of {@link Author#onBehalfOf}. */
+    /**
+     * Begins a transaction like {@link #begin()}, and records an end user in the entries that it writes.
+     *
+     * @param onBehalfOf the end user, from {@link Author#onBehalfOf}
+     */
     public Transaction begin(Author onBehalfOf) {
         return new Transaction(runner, false, onBehalfOf, writes::checked);
     }
 
-    /** Begins a transaction that only reads. It may read any amount, and meets no conflict. */
+    /**
+     * Begins a read-only transaction, which may read any number of keys and never conflicts. Close it when you are
+     * done.
+     */
     public Transaction beginReadOnly() {
         return new Transaction(runner, true, Author.NONE, writes::checked);
     }
 
     /**
-     * Runs work in a transaction, commits it, and returns the work's result. After a conflict or a lost connection the
-     * work runs again, for as long as {@link BlockDbClientBuilder#retryFor} allows. If it throws, nothing is written.
+     * Runs a function in a transaction, commits the transaction, and returns the function's result. After a conflict or
+     * a lost connection, the function runs again in a new transaction, for as long as
+     * {@link BlockDbClientBuilder#retryFor} allows, so it should have no other side effects. If the function throws,
+     * nothing is written.
+     *
+     * @throws OutcomeUnknownException if the transaction may or may not have committed
+     * @throws IllegalArgumentException if the function returns a future that has not yet succeeded. Nothing is written
      */
     public <T extends @Nullable Object> T transact(Function<Transaction, T> work) {
         return transact(Author.NONE, work);
     }
 
-    /** Like {@link #transact(Function)}, for the end user of {@link Author#onBehalfOf}. */
+    /**
+     * Runs a function in a transaction like {@link #transact(Function)}, and records an end user in the entries that it
+     * writes.
+     *
+     * @param onBehalfOf the end user, from {@link Author#onBehalfOf}
+     */
     public <T extends @Nullable Object> T transact(Author onBehalfOf, Function<Transaction, T> work) {
         return Transaction.repeat(runner, () -> begin(onBehalfOf), work);
     }
 
     // ---- Tables
 
-    /** All tables. */
+    /** Returns the tables that the caller may use, sorted by name. */
     public List<Table> tables() {
         return runner.call(EntryCalls.tables(null, false)).tables().stream()
                 .map(table -> writes.learned(table.info()))
@@ -247,9 +297,9 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * Creates a table. Creating it again with the same properties has no effect.
+     * Creates a table, and returns its properties. Creating it again with the same properties has no effect.
      *
-     * @throws RefusedException if it exists with other properties, or has entries already
+     * @throws RefusedException if the table exists with other properties, or already has entries
      */
     public Table createTable(Table table) {
         TablePolicy policy = TablePolicy.valueOf(table.policy().name());
@@ -258,34 +308,41 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * Sets whether values written to a table from now on can be erased later.
+     * Sets whether values written to a table from now on can be erased later, and returns the table's new properties.
      *
-     * @throws OutcomeUnknownException if the change may have been made; the client does not repeat it
+     * @throws OutcomeUnknownException if the change may or may not have been made; the client does not retry it
      */
     public Table alterTable(String name, boolean erasable) {
         return writes.table(AdminCalls.defineTable(List.of(new Operation.AlterTable(TableName.of(name), erasable))));
     }
 
     /**
-     * Sets what a table requires of later values: see {@link RefusedException#isRuleViolated}.
+     * Sets a table's constraint: a condition that all values written from now on must meet. A write that violates it is
+     * rejected ({@link RefusedException#isRuleViolated}).
      *
-     * @param condition as in {@link Find}, such as {@code amount >= 0}; empty for no rule
-     * @throws OutcomeUnknownException if the change may have been made; the client does not repeat it
+     * @param condition the condition, in the syntax of {@link Find#where}, such as {@code amount >= 0}; empty to remove
+     *     the constraint
+     * @return the table's properties
+     * @throws OutcomeUnknownException if the change may or may not have been made; the client does not retry it
      */
     public Table setRule(String name, String condition) {
         return writes.table(AdminCalls.defineTable(List.of(new Operation.SetRule(TableName.of(name), condition))));
     }
 
     /**
-     * Sets whether tables that were not created take writes. Returns the sequence number of the entry that says so.
+     * Sets whether the database accepts writes to tables that were not explicitly created.
      *
-     * @throws OutcomeUnknownException if the change may have been made; the client does not repeat it
+     * @return the sequence number of the entry that records the setting
+     * @throws OutcomeUnknownException if the change may or may not have been made; the client does not retry it
      */
     public long setImplicitTables(boolean allowed) {
         return writes.entry(AdminCalls.setImplicitTables(allowed));
     }
 
-    /** The rules of the tables that the caller may use, and whether tables must be created. */
+    /**
+     * Returns the constraints of the tables that the caller may use, and whether a table must be created before it
+     * accepts writes.
+     */
     public TableRules rules() {
         return runner.call(EntryCalls.tables(null, false)).rules();
     }
@@ -293,43 +350,51 @@ public final class BlockDbClient implements AutoCloseable {
     // ---- Reading
 
     /**
-     * The newest value of a key; empty if it is absent.
+     * Returns the newest revision of a key, or empty if the key is absent: never written, deleted or expired.
      *
-     * @throws RefusedException if the value was erased ({@link RefusedException#erasureSequence}), or for another
-     *     reason
+     * @throws RefusedException if the server rejects the read, for example because the value was erased
+     *     ({@link RefusedException#erasureSequence})
      */
     public Optional<Revision> get(Key key) {
-        return runner.await(getting(key, null));
+        return runner.await(getOperation(key, null));
     }
 
-    /** Like {@link #get(Key)}, without waiting. */
+    /** Starts a {@link #get(Key)} without blocking. */
     public CompletableFuture<Optional<Revision>> getAsync(Key key) {
-        return runner.start(getting(key, null));
+        return runner.start(getOperation(key, null));
     }
 
     /**
-     * Like {@link #get(Key)}, for the state after the block of the given height. Also empty if there is no such block.
+     * Reads a key like {@link #get(Key)}, as of the end of the block with the given height. Also returns empty if there
+     * is no such block.
      */
     public Optional<Revision> getAt(Key key, long height) {
-        return runner.await(getting(key, height));
+        return runner.await(getOperation(key, height));
     }
 
-    /** Like {@link #get(Key)}, for the state of all shards at the {@link Page#cut} of an earlier answer. */
+    /**
+     * Reads a key like {@link #get(Key)}, as of a cross-shard snapshot.
+     *
+     * @param cut the {@link Page#cut} of an earlier result
+     */
     public Optional<Revision> getAt(Key key, String cut) {
-        return runner.await(getting(key, cut));
+        return runner.await(getOperation(key, cut));
     }
 
-    /** Like {@link #get(Key)}, for the state of a past time. Also empty if the ledger does not reach that time. */
+    /**
+     * Reads a key like {@link #get(Key)}, as of a past timestamp. Also returns empty if the ledger has no state for
+     * that time.
+     */
     public Optional<Revision> getAt(Key key, Instant time) {
-        return runner.await(getting(key, time));
+        return runner.await(getOperation(key, time));
     }
 
-    /** Like {@link #get(Key)}, at any moment. */
+    /** Reads a key like {@link #get(Key)}, as of the given point in time. */
     public Optional<Revision> get(Key key, AsOf asOf) {
-        return runner.await(getting(key, asOf.point()));
+        return runner.await(getOperation(key, asOf.point()));
     }
 
-    private Function<CancellableOperation, CompletableFuture<Optional<Revision>>> getting(
+    private Function<CancellableOperation, CompletableFuture<Optional<Revision>>> getOperation(
             Key key, @Nullable Object at) {
         ApiCall<Optional<Map.Entry<LedgerId, Revision>>> call = EntryCalls.get(
                         key.tableName(), key.bytes(), at, EntryDetail.AUTHOR)
@@ -344,17 +409,17 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * The keys of a table and their values, as of one moment. Pages are fetched as they are needed, so the iterator can
-     * throw {@link BlockDbClientException}s too.
+     * Returns the keys that a scan selects and their values, all from one snapshot. Pages are fetched lazily, so
+     * iterating can also throw a {@link BlockDbClientException}. Each new iterator starts the scan again.
      */
     public Iterable<Row> scan(Scan scan) {
         return () -> new PagingIterator<>(cursor -> scanPage(scan, cursor));
     }
 
     /**
-     * One page of a scan.
+     * Returns one page of a scan. All pages that are reached through cursors come from the first page's snapshot.
      *
-     * @param cursor of the previous page; null for the first
+     * @param cursor the {@link Page#cursor} of the previous page; null for the first page
      */
     public Page<Row> scanPage(Scan scan, @Nullable String cursor) {
         return scan.requireInRange(
@@ -362,29 +427,36 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * Like {@link #scanPage}, for a cursor that comes from a user. Only its position counts, so each page shows the
-     * moment of the scan, by default the present. A server of 0.4.0 or older refuses the cursor.
+     * Returns one page of a scan, for a cursor supplied by an untrusted user. An ordinary cursor also identifies a
+     * snapshot, so a user could edit it to read deleted records. Here the cursor only says where to continue, and each
+     * page reads the scan's own point in time, by default the present. A server of release 0.4.0 or older rejects the
+     * cursor.
+     *
+     * @param cursor the {@link Page#cursor} of the previous page; null for the first page
      */
     public Page<Row> scanPageUntrusted(Scan scan, @Nullable String cursor) {
         return runner.call(scan.untrustedPage(warnings, cursor).map(ResultConverter::rows));
     }
 
-    /** Like {@link #scanPage}, without waiting. */
+    /** Starts a {@link #scanPage} without blocking. */
     public CompletableFuture<Page<Row>> scanPageAsync(Scan scan, @Nullable String cursor) {
         return runner.start(operation -> operation
                 .send(scan.page(warnings, EntryDetail.VALUE, cursor).map(ResultConverter::rows))
                 .thenApply(scan::requireInRange));
     }
 
-    /** Like {@link #scan}, but without the values, which the server does not read. */
+    /**
+     * Returns only the keys that a scan selects, so that the server need not read the values. Otherwise like
+     * {@link #scan}.
+     */
     public Iterable<Key> keys(Scan scan) {
         return () -> new PagingIterator<>(cursor ->
                 runner.call(scan.page(warnings, EntryDetail.KEY, cursor).map(ResultConverter::keys)));
     }
 
     /**
-     * The number of keys that a scan finds, as of one moment. The server counts them; a large table takes several
-     * requests.
+     * Returns the number of keys that a scan selects, in one snapshot. The server counts them, which takes several
+     * requests for a large table.
      */
     public long count(Scan scan) {
         Iterable<Long> parts = () -> new PagingIterator<>(cursor -> runner.call(
@@ -393,23 +465,27 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * Every revision of a key, the oldest first, including deletions and expired revisions; empty if the key was never
-     * written. Pages are fetched as in {@link #scan}.
+     * Returns every revision of a key, oldest first, including deletions and expired revisions. The result is empty if
+     * the key was never written. Pages are fetched lazily, as in {@link #scan}.
      */
     public Iterable<Revision> history(Key key) {
         return history(key, Revision.Order.OLDEST_FIRST);
     }
 
-    /** Like {@link #history(Key)}, in either order. A server of 0.3.0 or older refuses to list the newest first. */
+    /**
+     * Returns every revision of a key like {@link #history(Key)}, in the given order. A server of release 0.3.0 or
+     * older rejects the order newest first.
+     */
     public Iterable<Revision> history(Key key, Revision.Order order) {
         return () -> new PagingIterator<>(cursor -> revisions(key, order, null, cursor));
     }
 
     /**
-     * One page of {@link #history(Key, Revision.Order)}.
+     * Returns one page of a key's revisions, including deletions and expired revisions.
      *
-     * @param pageSize the most revisions, 1 to 1,000
-     * @param cursor of the previous page, which another client may have read; null for the first
+     * @param pageSize the maximum number of revisions, 1 to 1,000
+     * @param cursor the {@link Page#cursor} of the previous page, which may come from another client; null for the
+     *     first page
      */
     public Page<Revision> historyPage(Key key, Revision.Order order, int pageSize, @Nullable String cursor) {
         return revisions(key, order, pageSize, cursor);
@@ -419,7 +495,7 @@ public final class BlockDbClient implements AutoCloseable {
         boolean reverse = order.equals(Revision.Order.NEWEST_FIRST);
         ApiCall<Page<Revision>> call = EntryCalls.history(key.tableName(), key.bytes(), reverse, cursor, limit)
                 .map(page -> ResultConverter.page(page, ResultConverter::revision));
-        // A later page that is missing must not look like the end of the history.
+        // "Not found" means an empty history only on the first page. Later, it must not look like the last page.
         return cursor != null
                 ? runner.call(call)
                 : runner.call(warnings.of(key.tableName(), true, call.orEmpty(ErrorCode.NOT_FOUND)))
@@ -427,10 +503,12 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * Follows the entries of the ledger as they are written, from any sequence number on. Returns when it is connected;
-     * every entry written after that is delivered.
+     * Opens a change stream, which delivers the selected entries as they are written, optionally starting at a past
+     * sequence number. Returns once the stream is connected, so no entry written after that is missed. Close the watch
+     * when you are done.
      *
-     * @throws RefusedException if the server refuses
+     * @throws RefusedException if the server rejects the request
+     * @throws UnreachableException if no server responds in time, or the thread is interrupted
      */
     public Watch watch(WatchRequest request) {
         Watch watch = new Watch(runner, request, watches::remove);
@@ -448,21 +526,24 @@ public final class BlockDbClient implements AutoCloseable {
         }
     }
 
-    /** Principals, tokens, erasures, backups, signing keys and the cluster. */
+    /**
+     * Returns the administrative operations: principals, tokens, erasures, retention, backups, signing keys and cluster
+     * membership.
+     */
     public Admin admin() {
         return admin;
     }
 
-    /** The server's {@code /stats}: strings, numbers, booleans, lists, and maps of them. */
+    /** Returns the server's {@code /stats} report, as a map of strings, numbers, booleans, lists and further maps. */
     public Map<String, Object> stats() {
         return runner.call(AdminCalls.stats().map(ResponseFields::asMap));
     }
 
     /**
-     * Makes the server verify its ledger, and compare it with the remembered checkpoint, if there is one. The server
-     * reads the whole ledger from disk.
+     * Makes the server read its whole ledger from disk and verify it. If this client has a remembered checkpoint, the
+     * server also checks that the ledger extends it.
      *
-     * @param longest how long it may take
+     * @param longest the timeout of each attempt
      */
     public VerifyResult verify(Duration longest) {
         Checkpoint remembered = trusted == null ? null : TrustedLedger.load(store);
@@ -471,18 +552,25 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * What has happened to the records of a table between two moments. A null {@code from} is before the first entry.
+     * Returns how the records of a table differ between two points in time. No request is sent until you use the
+     * result.
+     *
+     * @param from the start of the period; null for before the first entry
+     * @param to the end of the period
+     * @param query the table, and the filters to apply
      */
     public Diff diff(@Nullable AsOf from, AsOf to, DiffQuery query) {
         return new Diff(runner, warnings, from == null ? null : from.point(), to.point(), query);
     }
 
     /**
-     * Returns one page of the entries that were written between two moments, the newest first. A page may be empty
-     * although more follow.
+     * Returns one page of the entries that were written between two points in time, newest first. A page may be empty
+     * even though more pages follow.
      *
-     * @param from null for before the first entry
-     * @param cursor of the previous page of the same query, which another client may have read; null for the first
+     * @param from the start of the period; null for before the first entry
+     * @param to the end of the period
+     * @param cursor the cursor of the previous page of the same query, which may come from another client; null for the
+     *     first page
      */
     public Activity activity(@Nullable AsOf from, AsOf to, ActivityQuery query, @Nullable String cursor) {
         ActivityRequest request = new ActivityRequest(from == null ? null : from.point(), to.point(), query, cursor);
@@ -491,8 +579,9 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * Like {@link #activity}, for a cursor that comes from a user, as in {@link #scanPageUntrusted}. It cannot leave
-     * the period.
+     * Returns one page of entries like {@link #activity}, for a cursor supplied by an untrusted user. As in
+     * {@link #scanPageUntrusted}, the cursor only says where to continue, so it cannot reach entries outside the
+     * period.
      */
     public Activity activityUntrusted(@Nullable AsOf from, AsOf to, ActivityQuery query, @Nullable String cursor) {
         ActivityRequest request = new ActivityRequest(from == null ? null : from.point(), to.point(), query, cursor);
@@ -501,11 +590,13 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * A sentence for each time of a period in which changes, or their authors, may not have reached the ledger. Show
-     * them beside a diff, an activity or a history. They are not signed, and a server of release 0.4.0 knows none.
+     * Returns a warning for each recording gap in a period: an interval in which changes, or their authors, may be
+     * missing from the ledger. Show the warnings alongside a diff, an activity list or a history. They are not signed.
+     * The list is always empty with a server of release 0.4.0.
      *
-     * @param table null for all that the caller may see
-     * @param from null if the period has no start
+     * @param table the table; null for all tables that the caller may see
+     * @param from the start of the period; null for the start of the ledger
+     * @param to the end of the period
      */
     public List<String> breaks(@Nullable String table, @Nullable AsOf from, AsOf to) {
         TableName name = table == null ? null : TableName.of(table);
@@ -514,47 +605,58 @@ public final class BlockDbClient implements AutoCloseable {
                 .orElse(List.of());
     }
 
-    // ---- Finding by content
+    // ---- Queries and secondary indexes
 
-    /** The entries that a search finds, as of one moment. Pages are fetched as in {@link #scan}. */
+    /**
+     * Returns the records that match a query, all from one snapshot. Pages are fetched lazily, as in {@link #scan}. For
+     * a query that groups or aggregates, use {@link #groups} instead: iterating this result would throw an
+     * {@link IllegalArgumentException}.
+     */
     public Iterable<Row> find(Find find) {
         return () -> new PagingIterator<>(
                 cursor -> findPage(find.giving(false), cursor).page());
     }
 
     /**
-     * One page of a search, and the index that was used.
+     * Returns one page of a query's results, with the secondary index that the server used and other statistics.
      *
-     * @param cursor of the previous page; null for the first
-     * @throws RefusedException if the search cannot be parsed, or needs more than {@link Find#scanLimit} entries
+     * @param cursor the {@link Page#cursor} of the previous page; null for the first page
+     * @throws RefusedException if the query cannot be parsed, or would read more than {@link Find#scanLimit} entries
      */
     public Found findPage(Find find, @Nullable String cursor) {
         return runner.call(find.page(warnings, EntryDetail.VALUE, cursor).map(Found::of));
     }
 
-    /** Like {@link #findPage}, for a cursor that comes from a user, as in {@link #scanPageUntrusted}. */
+    /**
+     * Returns one page of a query's results like {@link #findPage}, for a cursor supplied by an untrusted user. As in
+     * {@link #scanPageUntrusted}, the cursor only says where to continue.
+     */
     public Found findPageUntrusted(Find find, @Nullable String cursor) {
         return runner.call(find.untrustedPage(warnings, cursor).map(Found::of));
     }
 
-    /** The groups of a search with {@link Find#groupBy} or {@link Find#sum}. {@link #findPage} also has the gaps. */
+    /**
+     * Returns the result rows of an aggregation. The query must use {@link Find#groupBy}, {@link Find#sum},
+     * {@link Find#min} or {@link Find#max}, or iterating throws an {@link IllegalArgumentException}. To learn also
+     * which fields were missing or unreadable, use {@link #findPage}.
+     */
     public Iterable<Hits.Group> groups(Find find) {
         return () -> new PagingIterator<>(
                 cursor -> findPage(find.giving(true), cursor).pageOfGroups());
     }
 
-    /** Like {@link #find}, but without the values. */
+    /** Returns only the keys of the records that match a query. Otherwise like {@link #find}. */
     public Iterable<Key> keys(Find find) {
         return () -> new PagingIterator<>(cursor -> runner.call(
                 find.giving(false).page(warnings, EntryDetail.KEY, cursor).map(ResultConverter::keys)));
     }
 
-    /** The number of entries that a search finds. The server counts them. */
+    /** Returns the number of records that match a query, as counted by the server. */
     public long count(Find find) {
         return runner.call(find.count(warnings)).count();
     }
 
-    /** The indexes of the tables that the caller may read. */
+    /** Returns the secondary indexes of the tables that the caller may read. */
     public List<Index> indexes() {
         return runner.call(AdminCalls.indexes()).stream()
                 .map(ResultConverter::index)
@@ -562,41 +664,42 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * Declares an index, which the server builds in the background. Declaring it again has no effect.
+     * Creates a secondary index, which the server builds in the background. Creating the same index again has no
+     * effect.
      *
-     * @param fields such as {@code customer.id, date:desc}
-     * @return sequence number of the entry that declares it
-     * @throws RefusedException if it exists with another declaration, or the table does not exist
+     * @param fields the indexed JSON fields, such as {@code customer.id, date:desc}
+     * @return the sequence number of the entry that defines the index
+     * @throws RefusedException if the index exists with another definition, or the table does not exist
      */
     public long createIndex(String table, String name, String fields) {
         return writes.entry(AdminCalls.createIndex(table, name, fields, false));
     }
 
     /**
-     * Like {@link #createIndex}. From now on a write is refused if another key has the same values in these fields
-     * ({@link RefusedException#isDuplicateValue}).
+     * Creates a unique secondary index; the parameters and result are those of {@link #createIndex}. Later writes are
+     * rejected if another key has the same values in the indexed fields ({@link RefusedException#isDuplicateValue}).
      *
-     * @throws RefusedException also if the table was ever written to
+     * @throws RefusedException if the table has ever been written to, or for the reasons of {@link #createIndex}
      */
     public long createUniqueIndex(String table, String name, String fields) {
         return writes.entry(AdminCalls.createIndex(table, name, fields, true));
     }
 
     /**
-     * Deletes an index.
+     * Deletes a secondary index.
      *
-     * @return sequence number of the entry that records this
+     * @return the sequence number of the entry that records the deletion
      * @throws RefusedException if there is no such index
-     * @throws OutcomeUnknownException if it may have been deleted; the client does not repeat the call
+     * @throws OutcomeUnknownException if the index may or may not have been deleted; the client does not retry the call
      */
     public long deleteIndex(String table, String name) {
         return writes.entry(AdminCalls.deleteIndex(table, name));
     }
 
-    // ---- Proving
+    // ---- Proofs
 
     /**
-     * The writes and reads whose results come from evidence alone.
+     * Returns the verified reads and writes, whose results are derived only from proofs that the client has checked.
      *
      * @throws IllegalStateException if the client has no verifier keys
      */
@@ -605,7 +708,8 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * The reads of proved tables. Each of them proves that nothing is missing, or throws.
+     * Returns the proved reads, which also prove that a result is complete, or else throw. They work only on tables for
+     * which {@link #setProved} has enabled state proofs.
      *
      * @throws IllegalStateException if the client has no verifier keys
      */
@@ -614,21 +718,23 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * Switches the proofs of state of a table on or off. The server reads the table's entries in the background.
+     * Enables or disables state proofs for a table, which {@link #proved} needs, and returns the table's properties.
+     * The server processes the table's existing entries in the background.
      *
-     * @throws RefusedException if the table does not exist, or is switched off and was never proved
-     * @throws OutcomeUnknownException if the change may have been made; the client does not repeat it
+     * @throws RefusedException if the table does not exist, or if {@code proved} is false and state proofs were never
+     *     enabled
+     * @throws OutcomeUnknownException if the change may or may not have been made; the client does not retry it
      */
     public Table setProved(String name, boolean proved) {
         return writes.table(AdminCalls.defineTable(List.of(new Operation.SetProved(TableName.of(name), proved))));
     }
 
     /**
-     * Returns the receipt of a key's newest entry after checking it. Empty if the server says that the key was never
-     * written, which is not proved. The entry may be a deletion, or have expired.
+     * Fetches and checks the receipt (inclusion proof) of a key's newest entry, which may be a deletion or have
+     * expired. Returns empty if the server reports that the key was never written, which is not proved.
      *
      * @throws UnprovedException if the receipt is invalid, or is for another key
-     * @throws LedgerConflictException if its checkpoint does not continue the remembered one
+     * @throws LedgerConflictException if the receipt's checkpoint does not extend the remembered one
      * @throws StaleCheckpointException if the server has no checkpoint as new as the remembered one
      * @throws IllegalStateException if the client has no verifier keys
      */
@@ -636,16 +742,20 @@ public final class BlockDbClient implements AutoCloseable {
         return Optional.ofNullable(trusted().receipt(key.tableName(), key.bytes(), null));
     }
 
-    /** Like {@link #receipt(Key)}, for the key's entry with the given sequence number. */
+    /**
+     * Fetches and checks the receipt of the key's entry with the given sequence number. Otherwise like
+     * {@link #receipt(Key)}.
+     */
     public Optional<ProvedReceipt> receipt(Key key, long sequence) {
         return Optional.ofNullable(trusted().receipt(key.tableName(), key.bytes(), sequence));
     }
 
     /**
-     * Like {@link #receipt(Key)}, for the entry with the given sequence number.
+     * Fetches and checks the receipt of the entry with the given sequence number, whatever its key. Invalid proofs
+     * cause the same exceptions as in {@link #receipt(Key)}.
      *
      * @throws RefusedException if there is no such entry
-     * @throws IllegalStateException if there are shards, because each has an entry with this number
+     * @throws IllegalStateException if the database has shards, because each shard has its own sequence numbers
      */
     public ProvedReceipt receipt(long sequence) {
         List<LedgerId> ledgers = trusted().all();
@@ -655,18 +765,25 @@ public final class BlockDbClient implements AutoCloseable {
         return receipt(ledgers.get(0), sequence);
     }
 
-    /** Like {@link #receipt(long)}, in one ledger, such as {@link Commit#ledgerId}. */
+    /**
+     * Fetches and checks the receipt of an entry of a given ledger. Unlike {@link #receipt(long)}, this also works with
+     * shards.
+     *
+     * @param ledger the entry's ledger, such as {@link Commit#ledgerId}
+     * @throws RefusedException if there is no such entry
+     */
     public ProvedReceipt receipt(LedgerId ledger, long sequence) {
         return Optional.ofNullable(trusted().receipt(ledger, sequence))
                 .orElseThrow(() -> new RefusedException(ApiProblem.of(404, "NotFound", "no entry " + sequence)));
     }
 
     /**
-     * Like {@link VerifiedCalls#get(Key)}, without the verdict. Empty if the key is deleted, expired or, as the server
-     * says, never written. That the entry is the newest one is not proved.
+     * Reads a key and checks its receipt, like {@link VerifiedCalls#get(Key)} but without a verdict. Returns empty if
+     * the key is deleted or expired, or if the server reports that it was never written. Nothing proves that the entry
+     * is the key's newest.
      *
-     * @throws UnprovedException as for {@link #receipt(Key)}; also if the value is erased or withheld, as its state
-     *     says
+     * @throws UnprovedException if the receipt is invalid or for another key, or if the value is erased or withheld, in
+     *     which case {@link UnprovedException#state} says which
      */
     public Optional<ProvedEntry> getVerified(Key key) {
         var read = new ReceiptRead(trusted(), StateQuestion.key(key.tableName(), key.bytes()), AsOf.NOW, Instant.now());
@@ -679,90 +796,106 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * Returns the proof that all of a transaction has happened, after checking it.
+     * Fetches and checks the bundle of a transaction: the receipts that prove that the whole transaction was committed.
      *
-     * @param transaction its id, such as {@link Commit#transaction}
-     * @throws RefusedException if it was not committed, or the caller may not see its entries
+     * @param transaction the transaction's id, such as {@link Commit#transaction} or {@link Transaction#id}
+     * @throws RefusedException if the transaction was not committed, or the caller may not see its entries
      * @throws UnprovedException if the bundle is invalid, or is for another transaction
-     * @throws LedgerConflictException if one of its checkpoints does not continue the remembered one
+     * @throws LedgerConflictException if one of the bundle's checkpoints does not extend the remembered one
      */
     public ProvedBundle bundle(String transaction) {
         return bundle(transaction, Demands.NONE);
     }
 
     /**
-     * Like {@link #bundle(String)}, with cosignatures or a time stamp in each part. Fails as {@link #endorsed} does.
+     * Fetches and checks a bundle like {@link #bundle(String)}, and also requires witness cosignatures or a time stamp
+     * on each of its checkpoints. Throws the same exceptions as {@link #endorsed} if those are missing.
      */
     public ProvedBundle bundle(String transaction, Demands demands) {
         return trusted().bundle(transaction, demands);
     }
 
     /**
-     * Returns a receipt of the same entry that carries cosignatures or a time stamp, after checking it.
+     * Fetches and checks a new receipt for the entry of an existing one, with the witness cosignatures or time stamp
+     * that {@code demands} requires.
      *
      * @throws RefusedException with status 409 until the server's anchors have confirmed the entry
      * @throws UnprovedException if the new receipt is invalid, or does not meet the demands
-     * @throws LedgerConflictException if its checkpoint and the remembered one are not of one history
+     * @throws LedgerConflictException if the new receipt's checkpoint is inconsistent with the remembered one
      */
     public ProvedReceipt endorsed(ProvedReceipt receipt, Demands demands) {
         return trusted().endorsed(receipt, demands, runner::call);
     }
 
     /**
-     * Returns the ledger's newest signed checkpoint after checking that it continues the remembered one, and remembers
-     * it in its place. If the server signs at once, it covers every write that this client got an answer for. A receipt
-     * always covers its entry. With shards, this is about shard 0.
+     * Fetches the ledger's newest signed checkpoint, checks that it extends the remembered one, and remembers it
+     * instead. If the server signs immediately, the checkpoint covers every write that was acknowledged to this client.
+     * To be sure that a given entry is covered, fetch its receipt. With shards, this is the checkpoint of shard 0.
      *
-     * @throws LedgerConflictException if it does not continue the remembered one
+     * @throws LedgerConflictException if the checkpoint does not extend the remembered one
      * @throws StaleCheckpointException if the server has no checkpoint as new as the remembered one
-     * @throws UnprovedException if its signatures are not valid or not sufficient
+     * @throws UnprovedException if the checkpoint's signatures are invalid or too few
      * @throws IllegalStateException if the client has no verifier keys
      */
     public Checkpoint checkpoint() {
         return trusted().newest(trusted().all().get(0));
     }
 
-    /** Like {@link #checkpoint}, for all ledgers, in the order of the shards. */
+    /**
+     * Fetches, checks and remembers the newest checkpoint of every shard, as {@link #checkpoint} does for one. Returns
+     * them in shard order.
+     */
     public List<Checkpoint> checkpoints() {
         return trusted().all().stream().map(trusted()::newest).toList();
     }
 
-    /** The newest checkpoint that this client has trusted; null if there was none yet. */
+    /**
+     * Returns the newest checkpoint that this client has checked and stored, or null if there is none yet. With shards,
+     * this is the checkpoint of shard 0.
+     *
+     * @throws IllegalStateException if the client has no verifier keys
+     */
     public @Nullable Checkpoint rememberedCheckpoint() {
         TrustedDatabase unused = trusted();
         return TrustedLedger.load(store);
     }
 
-    /** Like {@link #rememberedCheckpoint()}, for the ledger of any shard. */
+    /**
+     * Returns the newest checkpoint that this client has checked and stored for a given shard's ledger, or null if
+     * there is none yet.
+     *
+     * @throws IllegalStateException if the client has no verifier keys
+     */
     public @Nullable Checkpoint rememberedCheckpoint(LedgerId ledger) {
         return trusted().remembered(ledger);
     }
 
     /**
-     * Returns the proof that the first {@code from} blocks of the ledger are the beginning of its first {@code to}
-     * blocks. {@link GrowthProof#verify} checks it against two checkpoints that the caller has kept.
+     * Fetches the consistency proof that the ledger's first {@code from} blocks are a prefix of its first {@code to}
+     * blocks. The proof is not checked: call {@link GrowthProof#verify} with two checkpoints that you have kept.
      *
-     * @throws RefusedException if {@code from} is larger than {@code to}, or the ledger has fewer blocks
+     * @throws RefusedException if {@code from} is larger than {@code to}, or the ledger has fewer than {@code to}
+     *     blocks
      */
     public GrowthProof consistency(long from, long to) {
         return runner.call(ProofCalls.USUAL.consistency(from, to));
     }
 
-    /** Like {@link #consistency(long, long)}, for the ledger of any shard. */
+    /** Fetches a consistency proof like {@link #consistency(long, long)}, for a given shard's ledger. */
     public GrowthProof consistency(LedgerId ledger, long from, long to) {
         return runner.call(new ProofCalls(ledger, false).consistency(from, to));
     }
 
     /**
-     * The verifier keys that the server publishes, of all its ledgers. Proofs checked with keys from this source are
-     * only as trustworthy as the server.
+     * Returns the public keys that the server publishes for all its ledgers. Proofs checked with keys obtained this way
+     * are only as trustworthy as the server.
      */
     public List<String> verifierKeys() {
         return admin.signingKeys().stream().map(key -> key.key().toString()).toList();
     }
 
     /**
-     * Sends a call, with this client's retries.
+     * Sends a low-level API call with this client's retries, and waits for its result.
      *
      * @hidden
      */
@@ -772,7 +905,7 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * Null if the client has no verifier keys.
+     * Returns the object that checks this client's proofs, or null if the client has no verifier keys.
      *
      * @hidden
      */
@@ -790,8 +923,8 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * Ends calls in progress and watches, and frees the client's threads and connections. Later calls throw an
-     * {@link IllegalStateException}.
+     * Aborts calls in progress, closes all watches, and releases the client's threads and connections. Later calls
+     * throw an {@link IllegalStateException}.
      */
     @Override
     public void close() {

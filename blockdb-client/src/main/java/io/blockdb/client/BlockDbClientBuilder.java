@@ -21,9 +21,9 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds a {@link BlockDbClient}. Created by {@link BlockDbClient#builder}.
+ * Configures and builds a {@link BlockDbClient}. Obtain a builder from {@link BlockDbClient#builder}.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 public final class BlockDbClientBuilder {
     private static final int ANSWER_LENGTH_MAX = 64 << 20;
@@ -33,7 +33,7 @@ public final class BlockDbClientBuilder {
     private @Nullable SSLContext tls;
     private Duration connectTimeout = Duration.ofSeconds(5);
     private Duration timeout = Duration.ofSeconds(15);
-    private Duration patience = Duration.ofSeconds(60);
+    private Duration retryFor = Duration.ofSeconds(60);
     private int answerLengthMax = ANSWER_LENGTH_MAX;
     private @Nullable Keyring keys;
     private CheckpointStore store = CheckpointStore.inMemory();
@@ -51,13 +51,13 @@ public final class BlockDbClientBuilder {
 
     private static URI parse(String url) {
         URI uri = URI.create(url.endsWith("/") ? url.substring(0, url.length() - 1) : url);
-        boolean web = "http".equalsIgnoreCase(uri.getScheme()) || "https".equalsIgnoreCase(uri.getScheme());
-        if (!web
+        boolean isHttp = "http".equalsIgnoreCase(uri.getScheme()) || "https".equalsIgnoreCase(uri.getScheme());
+        if (!isHttp
                 || uri.getHost() == null
                 || uri.getUserInfo() != null
                 || uri.getQuery() != null
                 || uri.getFragment() != null) {
-            // A URL with a user may contain a password, so it is not shown.
+            // The message omits a URL with user information, which may contain a password.
             throw new IllegalArgumentException(
                     "the address of a server is http://host:port or https://host:port, optionally with a path; "
                             + (uri.getUserInfo() == null ? "not " + url : "credentials belong in the token"));
@@ -66,51 +66,59 @@ public final class BlockDbClientBuilder {
     }
 
     /**
-     * The token that authenticates the client. It is sent as it is, so use https unless the network is trusted.
+     * Sets the API token that authenticates the client. The token is sent with every request, so use HTTPS unless the
+     * network is trusted.
      *
-     * @param token as the server showed it when the token was created. White space around it is ignored
+     * @param token the secret that the server returned when the token was created. Surrounding white space is ignored
      */
     public BlockDbClientBuilder token(String token) {
         return token(() -> token);
     }
 
     /**
-     * Supplies the token. The supplier is called before every attempt, from any thread, and should return at once. If a
-     * server rejects a token and the supplier then returns another one, the call is sent again.
+     * Sets a supplier of the token, for tokens that change. The supplier is called before every attempt, from any
+     * thread, and should not block. If it returns null, no token is sent. If a server rejects a token and the supplier
+     * then returns a different one, the call is retried once with the new token.
      */
     public BlockDbClientBuilder token(Supplier<@Nullable String> supplier) {
         this.tokens = supplier;
         return this;
     }
 
-    /** The certificates that are trusted, and the client's own certificate. Default: those of the JVM. */
+    /**
+     * Sets the TLS context, which holds the trusted certificates and the client's own certificate. Default: the JVM's
+     * default context.
+     */
     public BlockDbClientBuilder tls(SSLContext context) {
         this.tls = context;
         return this;
     }
 
-    /** The longest time to open a connection. Default: 5 seconds. */
+    /** Sets the timeout for opening a connection, which must be positive. Default: 5 seconds. */
     public BlockDbClientBuilder connectTimeout(Duration longest) {
         this.connectTimeout = positive(longest);
         return this;
     }
 
-    /** The longest time for one attempt, from sending to the end of the answer. Default: 15 seconds. */
+    /**
+     * Sets the timeout of one attempt, from sending the request to the end of the response. It must be positive.
+     * Default: 15 seconds.
+     */
     public BlockDbClientBuilder timeout(Duration longest) {
         this.timeout = positive(longest);
         return this;
     }
 
-    /** How long after the start of a call another attempt may start. Default: one minute. Zero disables retries. */
+    /** Sets how long after the start of a call a retry may still begin. Zero disables retries. Default: one minute. */
     public BlockDbClientBuilder retryFor(Duration longest) {
         if (longest.isNegative()) {
             throw new IllegalArgumentException("a duration must not be negative, but is " + longest);
         }
-        this.patience = longest;
+        this.retryFor = longest;
         return this;
     }
 
-    /** The longest accepted answer, in bytes. Default: 64 MiB. */
+    /** Sets the maximum size of a response body, in bytes, which must be at least 1,024. Default: 64 MiB. */
     public BlockDbClientBuilder answerLengthMax(int bytes) {
         if (bytes < 1024) {
             throw new IllegalArgumentException("the limit for answers must be at least 1024 bytes, but is " + bytes);
@@ -127,14 +135,16 @@ public final class BlockDbClientBuilder {
     }
 
     /**
-     * The ledger's verifier keys, which every check of a proof needs. {@code blockdb-cli key} prints them on the
-     * machine of the database. Bring them here over a channel that you trust, because all proofs depend on them. All
-     * keys count as one signer. After a key rotation, give the text of {@code key list}, or both keys. With shards,
-     * give at least a key of shard 0; for a shard without a key, the client trusts the one that the proved layout
-     * names.
+     * Sets the ledger's verifier keys: the public keys with which the client checks all proofs. Run
+     * {@code blockdb-cli key} on the database's machine to print them, and transfer them over a channel that you trust.
      *
-     * @param published keys, or texts with a key in each line, or one key list
-     * @throws IllegalArgumentException if one is not a verifier key
+     * <p>Individual keys all count as one signer. After a key rotation, pass both keys, or the output of
+     * {@code blockdb-cli key list}, which is read as in {@link #keyList} with a threshold of 1. With shards, pass at
+     * least a key of shard 0. For a shard without a given key, the client trusts the key named in the proved shard
+     * layout.
+     *
+     * @param published single keys, strings with one key per line, or one key list
+     * @throws IllegalArgumentException if a string is neither a verifier key nor a key list
      */
     public BlockDbClientBuilder verifierKeys(String... published) {
         if (KeyList.isKeyList(String.join("\n", published))) {
@@ -152,11 +162,13 @@ public final class BlockDbClientBuilder {
     }
 
     /**
-     * The output of {@code blockdb-cli key list}, and how many of its signers must have signed a checkpoint. A key that
-     * it has ended counts only for a receipt or a bundle with {@link io.blockdb.proof.Demands}, which may be older than
-     * the rotation. The client then fetches the proof that leads to the end of the key.
+     * Sets the verifier keys from a key list. A key that the list marks as retired counts only for a receipt or bundle
+     * requested with {@link io.blockdb.proof.Demands}, whose checkpoint may predate the rotation. The client then also
+     * fetches the consistency proof from that checkpoint to the key's last block.
      *
-     * @throws IllegalArgumentException if the text is no key list, or a ledger has fewer signers
+     * @param text the output of {@code blockdb-cli key list}
+     * @param threshold how many of a ledger's signers must have signed a checkpoint
+     * @throws IllegalArgumentException if the text is not a key list, or a ledger has fewer signers than the threshold
      */
     public BlockDbClientBuilder keyList(String text, int threshold) {
         try {
@@ -168,41 +180,46 @@ public final class BlockDbClientBuilder {
     }
 
     /**
-     * Several signers, and how many of them must have signed a checkpoint: for a cluster, its nodes and a majority of
-     * them.
+     * Sets the verifier keys of several signers. For a cluster, pass one signer for each member, and a majority as the
+     * threshold.
      *
-     * @throws IllegalArgumentException if {@link Keyring} does not accept the combination
+     * @param threshold how many of the signers must have signed a checkpoint
+     * @throws IllegalArgumentException if {@link Keyring} rejects the signers or the threshold
      */
     public BlockDbClientBuilder signers(List<Signer> signers, int threshold) {
         this.keys = new Keyring(signers, threshold);
         return this;
     }
 
-    /** Where the newest trusted checkpoint is kept. Default: in memory. */
+    /**
+     * Sets where the client stores the newest trusted checkpoint. Default: {@link CheckpointStore#inMemory}, with which
+     * each run of the application trusts the first checkpoint that it receives.
+     */
     public BlockDbClientBuilder checkpointStore(CheckpointStore where) {
         this.store = where;
         return this;
     }
 
     /**
-     * Receives a sentence whenever the answer to a historical read may lack something: records that have expired since,
-     * or changes in a {@linkplain BlockDbClient#breaks recording gap}. By default, each distinct sentence is logged
-     * once as a warning of the {@link System.Logger} {@code io.blockdb.client}.
+     * Sets the listener that is warned when the result of a historical read may be incomplete: it may lack records that
+     * have expired since, or changes made during a {@linkplain BlockDbClient#breaks recording gap}. By default, each
+     * distinct warning is logged once to the {@link System.Logger} {@code io.blockdb.client}.
      *
-     * @param listener is called before the read ends, on any thread. It must not block. What it throws is only logged
+     * @param listener receives each warning as a sentence, on any thread, before the read returns. It must not block.
+     *     Its exceptions are logged and otherwise ignored
      */
     public BlockDbClientBuilder onWarning(Consumer<String> listener) {
         this.onWarning = Objects.requireNonNull(listener);
         return this;
     }
 
-    /** Replaces the clock and the random numbers, for tests. */
+    /** Replaces the client's source of time and random numbers, for tests. */
     BlockDbClientBuilder timing(ClientClock other) {
         this.timing = other;
         return this;
     }
 
-    /** Builds the client. It opens no connection before the first call. */
+    /** Builds the client, which opens no connection until its first call. */
     public BlockDbClient build() {
         HttpClient.Builder http = HttpClient.newBuilder()
                 // The server speaks only HTTP/1.1, so an upgrade request would be wasted.
@@ -213,7 +230,7 @@ public final class BlockDbClientBuilder {
         if (tls != null) {
             http.sslContext(tls);
         }
-        HttpTransport transport = new HttpTransport(http.build(), tokens, timeout, patience, answerLengthMax, timing);
+        HttpTransport transport = new HttpTransport(http.build(), tokens, timeout, retryFor, answerLengthMax, timing);
         SocketPool socketPool = SocketPool.canReach(urls)
                 ? new SocketPool(new HttpSocket.Options(
                         transport.http().sslContext().getSocketFactory(),

@@ -7,19 +7,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call failed. The subclass says what that means:
- *
+ * The base class of the exceptions for a failed call to a server. The subclass tells you what happened:
  * <ul>
- *   <li>{@link RefusedException}: the server said no; nothing was written.
- *   <li>{@link UnreachableException}: no server answered; nothing was written.
- *   <li>{@link OutcomeUnknownException}: it is not known whether a write was carried out.
- *   <li>{@link MalformedAnswerException}: the answer does not follow the protocol.
+ *   <li>{@link RefusedException}: the server rejected the request, and nothing was written.
+ *   <li>{@link UnreachableException}: no server responded, and nothing was written.
+ *   <li>{@link OutcomeUnknownException}: a write may or may not have committed.
+ *   <li>{@link MalformedAnswerException}: the response violates the protocol.
  *   <li>{@link UnprovedException}, {@link StaleCheckpointException}, {@link LedgerConflictException}: the server's
  *       proof failed a check.
  * </ul>
  *
- * <p>Every other exception of this package, such as {@link IllegalArgumentException} or {@link IllegalStateException},
- * is a mistake of the calling program.
+ * <p>If the {@link CheckpointStore} cannot be read or written, the client throws an
+ * {@link java.io.UncheckedIOException}. Any other exception, such as {@link IllegalArgumentException} or
+ * {@link IllegalStateException}, indicates a bug in the calling program.
  */
 public abstract sealed class BlockDbClientException extends RuntimeException
         permits RefusedException,
@@ -36,7 +36,7 @@ public abstract sealed class BlockDbClientException extends RuntimeException
     }
 
     /**
-     * The exception for a call that has failed.
+     * Converts the failure of a low-level call to the matching public exception.
      *
      * @hidden
      */

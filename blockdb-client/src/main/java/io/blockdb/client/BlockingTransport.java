@@ -15,10 +15,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries the requests of one operation in the thread that waits for it. {@code java.net.http} hands each request from
- * thread to thread, and takes several times the processor time.
+ * Performs the HTTP exchanges of one blocking operation on the thread that waits for it, using pooled sockets. This
+ * avoids {@code java.net.http}, which passes each request between threads and takes several times the CPU time.
  *
- * <p>Threading: one thread calls {@link #workUntil}, and any thread the other methods.
+ * <p>Threading: only the waiting thread calls {@link #workUntil}. The other methods are thread-safe.
  */
 final class BlockingTransport implements Transport {
     private final HttpTransport settings;
@@ -30,7 +30,10 @@ final class BlockingTransport implements Transport {
         this.socketPool = socketPool;
     }
 
-    /** Makes the operation's exchanges until it has ended. After an interrupt, the caller must cancel the operation. */
+    /**
+     * Runs queued exchanges on the calling thread until {@code result} is complete. After an interrupt, the caller must
+     * cancel the operation.
+     */
     void workUntil(CompletableFuture<?> result) throws InterruptedException {
         CompletableFuture<?> unused = result.whenComplete((value, failure) -> work.add(() -> {}));
         while (!result.isDone()) {
@@ -45,15 +48,21 @@ final class BlockingTransport implements Transport {
         return settings.limited(exchange.read, server, request);
     }
 
-    /** One attempt. When its future fails, because of a timeout or because it is cancelled, its socket is closed. */
+    /**
+     * One attempt to send a request and read its response. If the attempt times out, is cancelled or fails, its socket
+     * is closed.
+     */
     private final class Exchange {
         private final URI server;
         private final ApiRequest request;
         private final @Nullable String token;
         private final CompletableFuture<ApiResponse> read = new CompletableFuture<>();
 
-        /** Empty again when the socket may carry another call, so that a late timeout does not close it. */
-        private final AtomicReference<@Nullable HttpSocket> held = new AtomicReference<>();
+        /**
+         * The socket that this exchange is using, or null. Cleared before the socket returns to the pool, so that a
+         * late timeout cannot close it during another call.
+         */
+        private final AtomicReference<@Nullable HttpSocket> activeSocket = new AtomicReference<>();
 
         Exchange(URI server, ApiRequest request, @Nullable String token) {
             this.server = server;
@@ -62,17 +71,17 @@ final class BlockingTransport implements Transport {
         }
 
         void begin() {
-            CompletableFuture<?> unused = read.whenComplete((response, failure) -> closeHeld());
+            CompletableFuture<?> unused = read.whenComplete((response, failure) -> closeActiveSocket());
             HttpSocket idle = socketPool.take(server);
             if (idle != null) {
-                hold(idle);
+                useSocket(idle);
                 send();
                 return;
             }
             CompletableFuture<HttpSocket> opening = socketPool.open(server);
             CompletableFuture<?> unusedOpened = opening.whenComplete((socket, failure) -> {
                 if (failure == null) {
-                    hold(socket);
+                    useSocket(socket);
                     work.add(this::send);
                 } else {
                     work.add(() -> read.completeExceptionally(failure));
@@ -81,33 +90,33 @@ final class BlockingTransport implements Transport {
             CompletableFuture<?> unusedEnded = read.whenComplete((response, failure) -> opening.cancel(true));
         }
 
-        private void hold(HttpSocket socket) {
-            held.set(socket);
+        private void useSocket(HttpSocket socket) {
+            activeSocket.set(socket);
             if (read.isDone()) {
-                closeHeld();
+                closeActiveSocket();
             }
         }
 
-        private void closeHeld() {
-            HttpSocket socket = held.getAndSet(null);
+        private void closeActiveSocket() {
+            HttpSocket socket = activeSocket.getAndSet(null);
             if (socket != null) {
                 socket.close();
             }
         }
 
         private void send() {
-            HttpSocket socket = held.get();
+            HttpSocket socket = activeSocket.get();
             if (socket == null) {
                 return;
             }
             try {
                 ApiResponse response = socket.exchange(request, token);
-                if (held.compareAndSet(socket, null)) {
+                if (activeSocket.compareAndSet(socket, null)) {
                     socketPool.keep(server, socket);
                 }
                 read.complete(response);
             } catch (IOException | RuntimeException e) {
-                // An interrupt is no failure of the server. It ends the whole operation.
+                // An interrupt is not the server's failure, so it must not cause a retry. It ends the whole operation.
                 if (!Thread.currentThread().isInterrupted()) {
                     read.completeExceptionally(e);
                 }

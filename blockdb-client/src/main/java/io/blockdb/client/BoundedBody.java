@@ -11,12 +11,12 @@ import java.util.concurrent.Flow.Subscription;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a body into memory, and fails if it exceeds a limit. The server therefore cannot make this program run out of
- * memory.
+ * Reads an HTTP response body into memory, and fails if it exceeds a byte limit, so that a server cannot exhaust the
+ * client's heap.
  */
 final class BoundedBody implements BodySubscriber<byte[]> {
     private final int lengthMax;
-    private final CompletableFuture<byte[]> whole = new CompletableFuture<>();
+    private final CompletableFuture<byte[]> body = new CompletableFuture<>();
     private final ByteArrayOutputStream collected = new ByteArrayOutputStream();
     private @Nullable Subscription subscription;
 
@@ -26,7 +26,7 @@ final class BoundedBody implements BodySubscriber<byte[]> {
 
     @Override
     public CompletionStage<byte[]> getBody() {
-        return whole;
+        return body;
     }
 
     @Override
@@ -42,7 +42,7 @@ final class BoundedBody implements BodySubscriber<byte[]> {
                 if (subscription != null) {
                     subscription.cancel();
                 }
-                whole.completeExceptionally(new IOException("the answer has more than " + lengthMax + " bytes"));
+                body.completeExceptionally(new IOException("the answer has more than " + lengthMax + " bytes"));
                 return;
             }
             byte[] bytes = new byte[buffer.remaining()];
@@ -53,11 +53,11 @@ final class BoundedBody implements BodySubscriber<byte[]> {
 
     @Override
     public void onError(Throwable cause) {
-        whole.completeExceptionally(cause);
+        body.completeExceptionally(cause);
     }
 
     @Override
     public void onComplete() {
-        whole.complete(collected.toByteArray());
+        body.complete(collected.toByteArray());
     }
 }

@@ -11,23 +11,24 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry that a {@link Watch} delivers.
+ * A ledger entry, as delivered by the change stream of a {@link Watch}.
  *
- * <p>The arrays are not copied and must not be changed.
+ * <p>The byte arrays are not copied, and must not be modified.
  *
- * @param eventId opaque position, with which {@link WatchRequest#after} resumes after this entry
- * @param key the key
+ * @param eventId an opaque stream position. Pass it to {@link WatchRequest#after} to resume after this entry
+ * @param key the entry's table and key
  * @param deletion whether the entry deletes the key
- * @param value the value; null for a deletion, if it was erased, or if the request excluded values
- * @param sequence number of the entry in the ledger
- * @param height height of its block
+ * @param value the value; null for a deletion, if the value was erased, or if the request excluded values
+ * @param sequence the entry's sequence number in its ledger
+ * @param height the height of the entry's block
  * @param timestamp the block's time, in microseconds since the Unix epoch
- * @param author who wrote it; empty if unknown
- * @param ledgerId its ledger in hex if the cluster has shards, otherwise null
+ * @param author the principal and end user who wrote the entry; empty if unknown
+ * @param ledgerId the id of the entry's ledger, in hex, if the cluster has shards; otherwise null
  * @param expiresAt when the entry expires, in microseconds since the Unix epoch; 0 if never
- * @param erasureSequence the entry of {@code _erasures} that has erased the value; -1 if there is none, or if the
- *     request excluded values
- * @param batchEnd whether this watch delivers no later entry of the same batch; null if the server is too old to say
+ * @param erasureSequence the sequence number of the entry in {@code _erasures} that erased the value; -1 if the value
+ *     was not erased, or if the request excluded values
+ * @param batchEnd whether this is the last entry of its batch that this watch delivers; null if the server is too old
+ *     to report that
  */
 public record Change(
         String eventId,
@@ -43,7 +44,7 @@ public record Change(
         long erasureSequence,
         @Nullable Boolean batchEnd) {
 
-    /** An entry without expiry and erasure, whose batch is not known. */
+    /** Creates a change that never expires and is not erased, and whose {@link #batchEnd} is unknown. */
     public Change(
             String eventId,
             Key key,
@@ -57,7 +58,10 @@ public record Change(
         this(eventId, key, deletion, value, sequence, height, timestamp, author, ledgerId, 0, -1, null);
     }
 
-    /** An entry of a server with one ledger. */
+    /**
+     * Creates a change from a database without shards. It never expires and is not erased, and its {@link #batchEnd} is
+     * unknown.
+     */
     public Change(
             String eventId,
             Key key,
@@ -92,12 +96,12 @@ public record Change(
         }
     }
 
-    /** The {@link #timestamp} as an instant. */
+    /** Returns the block's {@link #timestamp} as an instant. */
     public Instant time() {
         return TimeText.instant(timestamp);
     }
 
-    /** When it expires; empty if it never does. */
+    /** Returns when the entry expires, or empty if it never does. */
     public Optional<Instant> expiry() {
         return TimeText.expiry(expiresAt);
     }

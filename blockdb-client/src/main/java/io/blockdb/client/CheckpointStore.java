@@ -7,14 +7,15 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the newest trusted checkpoint. If the checkpoint is lost, nobody notices: a server may then present another
- * history, and the client accepts it as the first one it sees. Use one store for each database.
+ * Stores the newest checkpoint that a client has checked, so that the client can detect a forked or rolled-back
+ * history. Losing the stored checkpoint silently disables that protection: the client then accepts whichever history
+ * the server presents next. Use a separate store for each database.
  *
- * <p>Threading: implementations may be called from any thread.
+ * <p>Implementations must be thread-safe.
  */
 public interface CheckpointStore {
     /**
-     * The newest trusted checkpoint; null if there was none yet.
+     * Returns the stored checkpoint, or null if none has been stored yet.
      *
      * @throws IOException if the store cannot be read
      */
@@ -22,37 +23,42 @@ public interface CheckpointStore {
     Checkpoint load() throws IOException;
 
     /**
-     * Replaces the checkpoint atomically if the stored one equals {@code expected}. The new checkpoint is durable when
-     * the method returns.
+     * Atomically replaces the stored checkpoint if it equals {@code expected} (compare-and-swap). The new checkpoint
+     * must be durable when this method returns.
      *
      * @param expected the checkpoint that the caller compared {@code next} with; null if there was none
-     * @return whether it was replaced; false if somebody else replaced it in the meantime
+     * @return true if the checkpoint was replaced; false if another thread or process replaced it first
      */
     boolean replace(@Nullable Checkpoint expected, Checkpoint next) throws IOException;
 
     /**
-     * The store for another ledger of a cluster with shards. This store itself keeps the checkpoint of shard 0. All
-     * stores that are returned for one ledger share their checkpoint.
+     * Returns the store for the ledger of another shard; this store itself holds the checkpoint of shard 0. All stores
+     * returned for the same ledger must share one checkpoint.
      *
-     * @throws UnsupportedOperationException unless the implementation overrides it
+     * @throws UnsupportedOperationException unless the implementation overrides this method
      */
     default CheckpointStore ofLedger(LedgerId ledger) {
         throw new UnsupportedOperationException("a cluster with shards has several checkpoints: implement ofLedger in "
                 + getClass().getName());
     }
 
-    /** A store that lasts as long as the program. The first checkpoint of each run is accepted without comparison. */
+    /**
+     * Returns a new store in memory. With it, each run of the application accepts its first checkpoint without
+     * comparison.
+     */
     static CheckpointStore inMemory() {
         return new MemoryCheckpointStore();
     }
 
     /**
-     * A store in a file, which holds the signed note as text. The file is replaced as a whole and synced, so a crash
-     * leaves the old note or the new one. Several clients and processes may share it. A lock file with the additional
-     * ending {@code .lock} is created beside it. Each further shard has a file whose name ends with a dot and the id of
-     * its ledger.
+     * Returns a store that keeps the checkpoint in a file, as the text of its signed note. The file is replaced
+     * atomically and synced, so a crash leaves either the old note or the new one. Several clients and processes may
+     * share it.
      *
-     * @param file the file, which need not exist; its directory must
+     * <p>The store creates further files beside it: a lock file with the suffix {@code .lock} and, for each additional
+     * shard, a file whose suffix is a dot and the shard's ledger id.
+     *
+     * @param file the file, which need not exist, although its directory must
      */
     static CheckpointStore inFile(Path file) {
         return new FileCheckpointStore(file);

@@ -7,35 +7,43 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides how long to wait before the next attempt, and whether there is one.
+ * The Java client's retry policy: exponential backoff with jitter, until a time limit is reached.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class ClientBackoff implements Transport.RetryPolicy {
     private final GrowingPause pauses = new GrowingPause();
     private final ClientClock timing;
-    private final Duration patience;
-    private long begin;
+    private final Duration retryFor;
+    private long startNanos;
 
-    /** @param patience no attempt starts later than this after now */
-    ClientBackoff(ClientClock timing, Duration patience) {
+    /**
+     * Creates a policy whose time limit starts now.
+     *
+     * @param retryFor the time limit, after which no retry begins
+     */
+    ClientBackoff(ClientClock timing, Duration retryFor) {
         this.timing = timing;
-        this.patience = patience;
-        this.begin = timing.nanoTime();
+        this.retryFor = retryFor;
+        this.startNanos = timing.nanoTime();
     }
 
-    /** Starts again with the shortest pause, after a success. */
+    /** Restarts the time limit, and resets the backoff to its shortest pause. */
     void reset() {
-        begin = timing.nanoTime();
+        startNanos = timing.nanoTime();
         pauses.reset();
     }
 
-    /** How long to wait; null if it is time to give up. */
+    /**
+     * Returns the pause before the next attempt, or null if that attempt would begin after the time limit.
+     *
+     * @param atLeast the server's {@code Retry-After}, or null if it sent none
+     */
     @Nullable
     Duration next(@Nullable Duration atLeast) {
         Duration pause = pauses.next(atLeast, timing.jitter());
-        Duration passed = Duration.ofNanos(timing.nanoTime() - begin);
-        return passed.plus(pause).compareTo(patience) > 0 ? null : pause;
+        Duration elapsed = Duration.ofNanos(timing.nanoTime() - startNanos);
+        return elapsed.plus(pause).compareTo(retryFor) > 0 ? null : pause;
     }
 
     @Override

@@ -19,18 +19,24 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the operations of a client, and turns their failures into the client's exceptions.
+ * Runs a client's operations, blocking or asynchronously, and converts their failures to
+ * {@link BlockDbClientException}s. An operation is a sequence of API calls that is cancelled as a whole.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 final class ClientCallExecutor {
     private final ApiConnection connection;
     private final HttpTransport transport;
     private final @Nullable SocketPool socketPool;
-    private final Map<CancellableOperation, CompletableFuture<?>> underWay = new ConcurrentHashMap<>();
+    private final Map<CancellableOperation, CompletableFuture<?>> inFlight = new ConcurrentHashMap<>();
     private volatile boolean closed;
 
-    /** @param socketPool null if waiting calls go through the transport too */
+    /**
+     * Creates an executor for the given servers.
+     *
+     * @param socketPool the sockets for blocking calls; null if those must also use {@code transport}, as behind an
+     *     HTTP proxy
+     */
     ClientCallExecutor(List<URI> servers, HttpTransport transport, @Nullable SocketPool socketPool) {
         this.socketPool = socketPool;
         this.connection = new ApiConnection(servers, transport);
@@ -45,7 +51,7 @@ final class ClientCallExecutor {
         return transport;
     }
 
-    /** Starts an operation. Cancelling the future ends its present call. */
+    /** Starts an operation without blocking. Cancelling the returned future aborts the operation's current call. */
     <T> CompletableFuture<T> start(Function<CancellableOperation, CompletableFuture<T>> operation) {
         return start(new CancellableOperation(connection), operation);
     }
@@ -63,9 +69,9 @@ final class ClientCallExecutor {
                         cause instanceof CallException failed ? BlockDbClientException.of(failed) : cause);
             }
         });
-        underWay.put(running, result);
+        inFlight.put(running, result);
         CompletableFuture<?> unusedToo = result.whenComplete((value, failure) -> {
-            underWay.remove(running);
+            inFlight.remove(running);
             running.cancel();
         });
         if (closed) {
@@ -74,12 +80,15 @@ final class ClientCallExecutor {
         return result;
     }
 
-    /** Sends a call, and waits as {@link #await} does. */
+    /** Sends one call, and blocks until it completes, as {@link #await} does. */
     <T> T call(ApiCall<T> call) {
         return await(running -> running.send(call));
     }
 
-    /** Runs an operation. An interrupt ends it, and the thread's interrupt flag stays set. */
+    /**
+     * Runs an operation, and blocks until it completes. An interrupt aborts the operation, and the thread's interrupt
+     * flag stays set.
+     */
     <T> T await(Function<CancellableOperation, CompletableFuture<T>> operation) {
         BlockingTransport blockingTransport = socketPool == null ? null : new BlockingTransport(transport, socketPool);
         CancellableOperation running =
@@ -98,7 +107,7 @@ final class ClientCallExecutor {
             throw abandoned(running, "the client was closed", e);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RuntimeException failure) {
-                // Makes the stack trace show the caller, not the thread that read the answer.
+                // Make the stack trace show the caller, not the thread that read the response.
                 failure.fillInStackTrace();
                 throw failure;
             }
@@ -106,7 +115,9 @@ final class ClientCallExecutor {
         }
     }
 
-    /** Waits, and ends as {@link #await} does. */
+    /**
+     * Sleeps between retries. An interrupt, or closing the client, ends the sleep with an {@link UnreachableException}.
+     */
     void pause(Duration pause) {
         CompletableFuture<Boolean> passed = new CompletableFuture<>();
         transport.after(pause, () -> passed.complete(true));
@@ -129,10 +140,10 @@ final class ClientCallExecutor {
         }
     }
 
-    /** Cancels operations in progress, closes the connections and refuses new operations. */
+    /** Cancels operations in progress, closes the connections, and rejects new operations. */
     void close() {
         closed = true;
-        underWay.values().forEach(operation -> operation.cancel(true));
+        inFlight.values().forEach(operation -> operation.cancel(true));
         if (socketPool != null) {
             socketPool.close();
         }

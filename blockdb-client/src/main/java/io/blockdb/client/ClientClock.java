@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 
 /** The client's source of time and random numbers. Tests replace it. */
 interface ClientClock {
-    /** Uses the system's clock and random numbers. */
+    /** The implementation that uses the system clock and real random numbers. */
     ClientClock SYSTEM = new ClientClock() {
         private static final SecureRandom RANDOM = new SecureRandom();
         private static final int KEY_LENGTH = 16;
@@ -38,15 +38,15 @@ interface ClientClock {
         }
     };
 
-    /** Like {@link System#nanoTime}. */
+    /** Returns a monotonic time in nanoseconds, like {@link System#nanoTime}. */
     long nanoTime();
 
-    /** Runs a task after a pause. */
+    /** Schedules a task to run after a pause. */
     void after(Duration pause, Runnable task);
 
-    /** A random number from 0 to 1. */
+    /** Returns a random number from 0 to 1, for the jitter of a retry's backoff. */
     double jitter();
 
-    /** A unique key that nobody can guess. */
+    /** Returns a new idempotency key, which is unique and unguessable. */
     String newIdempotencyKey();
 }

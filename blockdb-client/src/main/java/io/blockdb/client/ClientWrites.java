@@ -22,9 +22,10 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations of a client that write. With verifier keys, they go only to the database of these keys.
+ * Sends a client's writes. If the client has verifier keys, each write is addressed to the ledger of those keys, so
+ * that it cannot go to another database by mistake.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 final class ClientWrites {
     private final ClientCallExecutor runner;
@@ -33,24 +34,40 @@ final class ClientWrites {
     private final @Nullable TrustedDatabase trusted;
     private final IdempotentWriter writer = new IdempotentWriter();
 
-    /** The ledgers whose answers without a proof are accepted. */
-    private volatile List<LedgerId> related;
+    /**
+     * The ledgers known to belong to the client's database: those of its keys, or all those in the shard layout once
+     * that has been fetched. Unproved responses must come from one of them.
+     */
+    private volatile List<LedgerId> knownLedgers;
 
-    /** Keys and their database are both null if the client may write to whichever database the server has. */
+    /**
+     * Creates the write path of a client. Both {@code keys} and {@code trusted} are null if the client has no verifier
+     * keys, and so writes to whichever database the server has.
+     */
     ClientWrites(ClientCallExecutor runner, @Nullable Keyring keys, @Nullable TrustedDatabase trusted) {
         this.runner = runner;
         this.keys = keys;
         this.ledger = keys == null ? null : keys.ledgers().get(0);
-        this.related = keys == null ? List.of() : keys.ledgers();
+        this.knownLedgers = keys == null ? List.of() : keys.ledgers();
         this.trusted = trusted;
     }
 
+    /**
+     * Returns the operation that writes a batch, and then passes its commit to {@link #checked}.
+     *
+     * @param asBatch whether to use the batch route even for a single write
+     */
     Function<CancellableOperation, CompletableFuture<Commit>> of(Batch batch, boolean asBatch) {
         return unchecked(batch.writes(), batch.onBehalfOf(), asBatch, batch.idempotencyKey(), call -> call)
                 .andThen(sent -> sent.thenCompose(this::checked));
     }
 
-    /** A write whose answer has no effect on what the client knows. */
+    /**
+     * Returns the operation that sends writes without calling {@link #checked}, so the unproved response does not
+     * affect what the client trusts.
+     *
+     * @param adapt modifies the call before it is sent
+     */
     Function<CancellableOperation, CompletableFuture<Commit>> unchecked(
             List<Write> writes,
             Author onBehalfOf,
@@ -62,25 +79,31 @@ final class ClientWrites {
         return operation -> writer.send(operation, call, writes, idempotencyKey);
     }
 
-    /** Fails if an answer comes from another database. This finds mistakes, not lies, and blocks no thread. */
-    CompletableFuture<?> checkRelated(LedgerId answered) {
+    /**
+     * Returns a future that fails if a response's ledger belongs to another database than the client's keys. The check
+     * catches misconfiguration, not a lying server, and does not block.
+     */
+    CompletableFuture<?> checkRelated(LedgerId respondingLedger) {
         Keyring given = keys;
-        if (given == null || related.contains(answered)) {
-            return CompletableFuture.completedFuture(answered);
+        if (given == null || knownLedgers.contains(respondingLedger)) {
+            return CompletableFuture.completedFuture(respondingLedger);
         }
         return runner.start(operation -> operation.send(ProofCalls.USUAL.layout()))
                 .thenAccept(receipt -> {
-                    List<LedgerId> named = receipt.map(
+                    List<LedgerId> layoutLedgers = receipt.map(
                                     each -> TrustedDatabase.layout(each).ledgers())
                             .orElse(List.of());
-                    if (!named.contains(answered) || !named.containsAll(given.ledgers())) {
-                        throw TrustedDatabase.anotherDatabase("the server's ledger is " + answered, given);
+                    if (!layoutLedgers.contains(respondingLedger) || !layoutLedgers.containsAll(given.ledgers())) {
+                        throw TrustedDatabase.anotherDatabase("the server's ledger is " + respondingLedger, given);
                     }
-                    related = named;
+                    knownLedgers = layoutLedgers;
                 });
     }
 
-    /** The write is done, so it does not fail because a further question about its ledger gets no answer. */
+    /**
+     * Notes a commit so that later proved reads must include it, and checks that its ledger belongs to the client's
+     * database. The write has already happened, so a check that cannot reach the server does not fail it.
+     */
     CompletableFuture<Commit> checked(Commit commit) {
         if (trusted == null) {
             return CompletableFuture.completedFuture(commit);
@@ -94,18 +117,18 @@ final class ClientWrites {
         });
     }
 
-    /** Sends a call that writes one entry, and returns its sequence. */
+    /** Sends a call that writes one entry, and returns the entry's sequence number. */
     long entry(ApiCall<ResponseFields> call) {
         return runner.call(call.in(ledger).map(done -> AdminCalls.commit(warned(done))))
                 .sequence();
     }
 
-    /** Sends a call that erases revisions, and returns how many values it has erased. */
+    /** Sends a call that erases revisions, and returns the number of values erased. */
     long erased(ApiCall<ResponseFields> call) {
         return runner.call(call.in(ledger).map(done -> warned(done).number("erased")));
     }
 
-    /** Logs the warnings of an answer, for a method that returns only a number. */
+    /** Logs the warnings in a response, and returns the response. For methods whose result cannot carry warnings. */
     static ResponseFields warned(ResponseFields done) throws IOException {
         for (String warning : done.has("warnings") ? done.items("warnings", String.class) : List.<String>of()) {
             System.getLogger("io.blockdb.client").log(System.Logger.Level.WARNING, warning);
@@ -113,11 +136,15 @@ final class ClientWrites {
         return done;
     }
 
-    /** Sends a call that creates or alters a table. */
+    /** Sends a call that creates or alters a table, and returns the table's properties. */
     Table table(ApiCall<ResponseFields> call) {
         return learned(runner.call(call.in(ledger).map(EntryCalls::tableInfo)));
     }
 
+    /**
+     * Caches a table's policy, which determines whether its writes need an idempotency key, and converts it to the
+     * public type.
+     */
     Table learned(TableInfo table) {
         writer.learn(table.name(), table.policy());
         return ResultConverter.table(table);

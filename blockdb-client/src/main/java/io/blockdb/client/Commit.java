@@ -8,17 +8,18 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The position of a write in the ledger, as the server reports it. {@link BlockDbClient#receipt(LedgerId, long)}
- * proves it.
+ * The position of a committed write in the ledger, as reported by the server without proof. To prove it, call
+ * {@link BlockDbClient#receipt(LedgerId, long)}.
  *
- * @param ledgerId the ledger; with shards, that of the first operation
- * @param sequence sequence number of the first entry; the other operations in this ledger have the numbers that follow
- * @param operations number of operations
- * @param height height of the block
- * @param blockHash hash of the block
+ * @param ledgerId the ledger that holds the write; with shards, the ledger of the first operation
+ * @param sequence the sequence number of the first entry. The write's other entries in this ledger have the following
+ *     numbers
+ * @param operations the number of puts and deletes in the write
+ * @param height the height of the block that contains the first entry
+ * @param blockHash the hash of that block
  * @param timestamp the block's time, in microseconds since the Unix epoch
- * @param existing whether the same write was in the ledger already, so that nothing was added
- * @param transaction the id for {@link BlockDbClient#bundle} if the batch spans several shards; otherwise null
+ * @param existing whether the same write was already in the ledger, so that nothing was added
+ * @param transaction the id to pass to {@link BlockDbClient#bundle} if the batch spans several shards; otherwise null
  */
 public record Commit(
         LedgerId ledgerId,
@@ -30,7 +31,7 @@ public record Commit(
         boolean existing,
         @Nullable String transaction) {
 
-    /** A write to one ledger. */
+    /** Creates the commit of a write to a single ledger, which has no transaction id. */
     public Commit(
             LedgerId ledgerId,
             long sequence,
@@ -42,7 +43,7 @@ public record Commit(
         this(ledgerId, sequence, operations, height, blockHash, timestamp, existing, null);
     }
 
-    /** The {@link #timestamp} as an instant. */
+    /** Returns the block's {@link #timestamp} as an instant. */
     public Instant time() {
         return TimeText.instant(timestamp);
     }

@@ -17,11 +17,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes between two moments, in the order of their keys. They are not proved. Pages are fetched as they are
- * needed, so an iterator can throw {@link BlockDbClientException}s too. A list lacks the records whose values its
- * conditions could not compare, and {@link #totals} reports these.
+ * The changes to a table's records between two points in time, in key order, as returned by {@link BlockDbClient#diff}.
+ * They are not proved. Pages are fetched lazily, so iterating can also throw a {@link BlockDbClientException}. Records
+ * whose values the query's conditions could not compare are omitted, and {@link #totals} reports them.
  *
- * <p>Threading: any thread; an iterator belongs to one.
+ * <p>Thread-safe, but each iterator must be used by one thread at a time.
  */
 public final class Diff implements Iterable<RecordChange> {
     private final ClientCallExecutor runner;
@@ -44,15 +44,19 @@ public final class Diff implements Iterable<RecordChange> {
     }
 
     /**
-     * One page of at most {@link DiffQuery#limit()} records.
+     * Returns one page of at most {@link DiffQuery#limit()} changed records.
      *
-     * @param cursor of the previous page of the same query, which another client may have read; null for the first
+     * @param cursor the {@link Page#cursor} of the previous page of the same query, which may come from another client;
+     *     null for the first page
      */
     public Page<RecordChange> page(@Nullable String cursor) {
         return page(query, cursor, result -> result.page().changes());
     }
 
-    /** Like {@link #page}, for a cursor that comes from a user, as in {@link BlockDbClient#scanPageUntrusted}. */
+    /**
+     * Returns one page like {@link #page}, for a cursor supplied by an untrusted user. As in
+     * {@link BlockDbClient#scanPageUntrusted}, the cursor only says where to continue.
+     */
     public Page<RecordChange> pageUntrusted(@Nullable String cursor) {
         DiffPage page = runner.call(reporter.of(
                         query.table(), cursor == null, DiffCalls.untrustedPage(from, to, query.after(bytes(cursor)))))
@@ -61,9 +65,9 @@ public final class Diff implements Iterable<RecordChange> {
     }
 
     /**
-     * Asks the server what it cannot search, such as a name that the caller may not look up. Then records may be
-     * missing. With an author, this costs as much as {@link #totals}, because any page may leave out entries of several
-     * users.
+     * Fetches the server's warnings about what it cannot search, such as an author name that the caller may not look
+     * up. If there are any, records may be missing from the diff. With an author filter, this reads all pages, and so
+     * costs as much as {@link #totals}, because any page may omit entries of several users.
      */
     public List<String> warnings() {
         if (query.authors().isEmpty()) {
@@ -77,9 +81,10 @@ public final class Diff implements Iterable<RecordChange> {
     }
 
     /**
-     * Lets the server count the records. The totals also have the {@linkplain DiffTotals#gaps gaps} of the conditions.
+     * Returns the server's counts of the changed records, and optionally sums of their fields. The totals also
+     * {@linkplain DiffTotals#gaps report the fields} that the query's conditions could not compare.
      *
-     * @param fields those to add up before and after, separated by commas; empty for none
+     * @param fields the JSON fields to sum before and after the changes, separated by commas; empty for none
      */
     public DiffTotals totals(String fields) {
         DiffTotals all = DiffTotals.NONE;
@@ -91,8 +96,8 @@ public final class Diff implements Iterable<RecordChange> {
         return all;
     }
 
-    private <T> Page<T> page(DiffQuery asked, @Nullable String cursor, Function<DiffResult, List<T>> items) {
-        DiffResult result = fetch(asked, cursor);
+    private <T> Page<T> page(DiffQuery request, @Nullable String cursor, Function<DiffResult, List<T>> items) {
+        DiffResult result = fetch(request, cursor);
         return new Page<>(items.apply(result), cursorOf(result.page()));
     }
 
@@ -104,8 +109,8 @@ public final class Diff implements Iterable<RecordChange> {
         return cursor == null ? null : cursor.getBytes(UTF_8);
     }
 
-    private DiffResult fetch(DiffQuery asked, @Nullable String cursor) {
+    private DiffResult fetch(DiffQuery request, @Nullable String cursor) {
         return runner.call(reporter.of(
-                query.table(), cursor == null, DiffCalls.page(from, to, asked.after(bytes(cursor)), false)));
+                query.table(), cursor == null, DiffCalls.page(from, to, request.after(bytes(cursor)), false)));
     }
 }

@@ -17,15 +17,18 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the checkpoint in a file. A new one is written to a temporary file and synced; then the file is renamed, and
- * the directory synced. A lock file makes reading, comparing and replacing one step among processes. Within the process
- * a monitor does the same, because file locks belong to the whole process.
+ * Stores the trusted checkpoint in a file, which is replaced atomically: write a temporary file, fsync it, rename it,
+ * and fsync the directory. A lock file makes the compare-and-swap atomic across processes. File locks belong to the
+ * whole process, so a monitor does the same across threads.
  */
 final class FileCheckpointStore implements CheckpointStore {
-    /** Guards {@link #replace}. A second file lock in the same process would fail instead of waiting. */
+    /**
+     * The monitor that serialises {@link #replace} within this process, where a second file lock would fail instead of
+     * blocking.
+     */
     private static final Object WITHIN_THIS_PROCESS = new Object();
 
-    /** A note with 64 signatures has about 10 KB. */
+    /** The maximum size of the file, in bytes. A checkpoint with 64 signatures takes about 10 KB. */
     private static final long LENGTH_MAX = 1 << 20;
 
     private final Path file;

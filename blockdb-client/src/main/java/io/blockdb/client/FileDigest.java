@@ -18,14 +18,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands for a file of any size in the ledger. The file itself stays elsewhere.
+ * The SHA-256 digest and size of a file. Record it in the ledger to prove later that a file of any size is unchanged,
+ * while the file itself is stored elsewhere.
  *
- * @param sha256 of its bytes, as 64 lowercase hex digits. It is also the usual key
- * @param size the number of its bytes
- * @param name for people; no comparison uses it
+ * @param sha256 the SHA-256 of the file's contents, as 64 lowercase hex digits. It is also the default key
+ * @param size the file's size in bytes
+ * @param name the file's name, which is informational: {@link #matches} ignores it
  */
 public record FileDigest(String sha256, long size, String name) {
-    /** @throws IllegalArgumentException if no file can have this digest and size */
+    /**
+     * Validates the digest and size.
+     *
+     * @throws IllegalArgumentException if the digest is not 64 lowercase hex digits, or the size is negative
+     */
     public FileDigest {
         if (!sha256.matches("[0-9a-f]{64}") || size < 0) {
             throw new IllegalArgumentException(
@@ -33,30 +38,34 @@ public record FileDigest(String sha256, long size, String name) {
         }
     }
 
-    /** Reads a file in little memory. Its name is recorded without the folder. */
+    /** Computes the digest of a file by streaming it. The name is the file's name without its directory. */
     public static FileDigest of(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
             return of(in, String.valueOf(file.getFileName()));
         }
     }
 
-    /** Reads a stream to its end, and leaves it open. */
+    /** Computes the digest of a stream by reading it to its end. Does not close the stream. */
     public static FileDigest of(InputStream in, String name) throws IOException {
         MessageDigest hash = Sha256.create();
         long size = in.transferTo(new DigestOutputStream(OutputStream.nullOutputStream(), hash));
         return new FileDigest(HexFormat.of().formatHex(hash.digest()), size, name);
     }
 
-    /** The value that records the file, for any put, batch or transaction. */
+    /**
+     * Returns the JSON object with the digest, size and name, which you can write as a value in any put, batch or
+     * transaction.
+     */
     public String json() {
         return "{\"sha256\":\"" + sha256 + "\",\"size\":" + size + ",\"name\":\""
                 + new String(JsonStringEncoder.getInstance().quoteAsString(name)) + "\"}";
     }
 
     /**
-     * Whether a value, such as that of a checked receipt, is a JSON object with this digest and size.
+     * Returns whether a stored value, such as that of a checked receipt, is a JSON object with this file's digest and
+     * size.
      *
-     * @throws IllegalArgumentException if the value is null, because then nothing can be compared
+     * @throws IllegalArgumentException if the value is null, as for a deleted, erased or withheld entry
      */
     public boolean matches(byte @Nullable [] value) {
         if (value == null) {
@@ -81,15 +90,20 @@ public record FileDigest(String sha256, long size, String name) {
         }
     }
 
-    /** Records the file in a table, with the digest as its key. */
+    /**
+     * Writes this file's {@link #json} to a table, with the digest as its key. Otherwise like
+     * {@link #record(BlockDbClient, Key)}.
+     */
     public Commit record(BlockDbClient client, String table) {
         return record(client, Key.of(table, sha256));
     }
 
     /**
-     * Records the file under a key. If a write-once key has this file under any name, it returns the first commit.
+     * Writes this file's {@link #json} under a key. If a write-once key already records the same contents, even with
+     * another file name, returns the original commit.
      *
-     * @throws RefusedException if the key has another value, or has another name and the caller may not read it
+     * @throws RefusedException if a write-once key has another value, or if it has another file name and the caller may
+     *     not read it
      */
     public Commit record(BlockDbClient client, Key key) {
         try {
@@ -102,14 +116,15 @@ public record FileDigest(String sha256, long size, String name) {
         }
     }
 
-    /** Looks for the file in a table, with the digest as its key. */
+    /** Looks up this file in a table, with the digest as its key. Otherwise like {@link #check(BlockDbClient, Key)}. */
     public Optional<Revision> check(BlockDbClient client, String table) {
         return check(client, Key.of(table, sha256));
     }
 
     /**
-     * The entry of a key if it records this file, and else nothing. That is the server's word, like
-     * {@link BlockDbClient#get}. For a proof, give {@link #matches} the value of a verified or proved read.
+     * Returns a key's newest revision if it records this file's digest and size, and otherwise empty. As with
+     * {@link BlockDbClient#get}, the result is not proved. For a proof, pass the value of a verified or proved read to
+     * {@link #matches}.
      */
     public Optional<Revision> check(BlockDbClient client, Key key) {
         return client.get(key).filter(entry -> matches(entry.value()));

@@ -11,8 +11,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects entries by the fields of their JSON values: {@code Find.in("invoices").where("total >= 1000")}. Immutable;
- * every method returns a changed copy. The result shows the state of one moment, however many pages it has.
+ * A query that selects a table's records by the fields of their JSON values:
+ * {@code Find.in("invoices").where("total >= 1000")}. Run it with {@link BlockDbClient#find} or
+ * {@link BlockDbClient#groups}. All pages of the result come from one snapshot.
+ *
+ * <p>Immutable: each method returns a modified copy.
  */
 public final class Find {
     private static final int PAGE_SIZE_MAX = 1000;
@@ -26,75 +29,87 @@ public final class Find {
     }
 
     /**
-     * All entries of a table.
+     * Returns a query that matches all records of a table.
      *
-     * @throws IllegalArgumentException if the table's name is not valid
+     * @throws IllegalArgumentException if the table's name is invalid
      */
     public static Find in(String table) {
         return new Find(TableName.of(table), Map.of());
     }
 
-    /** A text in quotes, for a condition: {@code where("name = " + Find.quoted(input))}. */
+    /**
+     * Quotes and escapes a string for use in a condition, which prevents injection:
+     * {@code where("name = " + Find.quoted(input))}.
+     */
     public static String quoted(String text) {
         return "'" + text.replace("'", "''") + "'";
     }
 
-    /** Sets the conditions, such as {@code customer.id = 17 and total >= 1000}. The server parses them. */
+    /**
+     * Sets the conditions that a record must meet, such as {@code customer.id = 17 and total >= 1000}, replacing any
+     * earlier ones. The server parses them when the query runs.
+     */
     public Find where(String conditions) {
         return with("where", conditions);
     }
 
-    /** Sorts by fields, such as {@code date:desc, total}. Entries without one of the fields are left out. */
+    /**
+     * Sorts the results by fields, such as {@code date:desc, total}. Records that lack one of these fields are omitted.
+     */
     public Find order(String fields) {
         return with("order", fields);
     }
 
     /**
-     * Makes a group for each value of these fields, or of {@code date:day}, {@code date:month} or {@code date:year}.
+     * Groups the matching records by the values of comma-separated fields, like SQL's {@code GROUP BY}. A date field
+     * can be truncated, as in {@code date:day}, {@code date:month} or {@code date:year}.
      */
     public Find groupBy(String fields) {
         return with("group_by", fields);
     }
 
-    /** Adds up these fields exactly, for each of the {@link BlockDbClient#groups}. */
+    /** Requests the exact decimal sums of comma-separated fields, for each of the {@link BlockDbClient#groups}. */
     public Find sum(String fields) {
         return with("sum", fields);
     }
 
-    /** Asks for the smallest values of these fields in each group. */
+    /** Requests the minimums of comma-separated fields, for each of the {@link BlockDbClient#groups}. */
     public Find min(String fields) {
         return with("min", fields);
     }
 
-    /** Asks for the greatest values of these fields in each group. */
+    /** Requests the maximums of comma-separated fields, for each of the {@link BlockDbClient#groups}. */
     public Find max(String fields) {
         return with("max", fields);
     }
 
-    /** Reads the table even if an index would help, so that {@link Found#gaps} counts all entries. */
+    /**
+     * Forces a table scan even if a secondary index applies. An index skips records that lack its fields, so only a
+     * scan gives complete counts in {@link Found#gaps}.
+     */
     public Find withoutIndex() {
         return with("no_index", true);
     }
 
-    /** Searches the state after the block of this height. */
+    /** Queries the state after the block with the given height. */
     public Find at(long height) {
         return with("at", height);
     }
 
-    /** Searches the state of all shards at the {@link Page#cut} of an earlier answer. */
+    /** Queries a cross-shard snapshot, given as the {@link Page#cut} of an earlier result. */
     public Find at(String cut) {
         return with("at", cut);
     }
 
-    /** Searches the state of a past time. */
+    /** Queries the state at a past timestamp. */
     public Find at(Instant time) {
         return with("at", time);
     }
 
     /**
-     * Sets the number of rows for each request; default: 100.
+     * Sets the maximum number of rows that each request returns. Default: 100.
      *
-     * @throws IllegalArgumentException unless it is 1 to 1,000
+     * @throws IllegalArgumentException unless the number is 1 to 1,000
      */
     public Find pageSize(int rows) {
         if (rows < 1 || rows > PAGE_SIZE_MAX) {
@@ -103,12 +118,15 @@ public final class Find {
         return with("limit", rows);
     }
 
-    /** Sets how many entries the server may read for one request before it refuses; default and maximum: 1,000,000. */
+    /**
+     * Sets how many entries the server may read for one request before it rejects the query. Default and maximum:
+     * 1,000,000.
+     */
     public Find scanLimit(long entries) {
         return with("scan_limit", entries);
     }
 
-    /** Searches a past state with the entries that have expired since. */
+    /** Makes a query of a past state include the records that were live then but have expired since. */
     public Find withSinceExpired() {
         return with("since_expired", true);
     }
@@ -120,8 +138,8 @@ public final class Find {
     }
 
     /**
-     * This search, if it has groups exactly when the call returns groups. Otherwise the call would seem to find
-     * nothing.
+     * Checks that this query is an aggregation if and only if the caller returns groups, and returns it. A mismatch
+     * would otherwise look like an empty result.
      */
     Find giving(boolean groups) {
         if (groups != Stream.of("group_by", "sum", "min", "max").anyMatch(parameters::containsKey)) {

@@ -6,17 +6,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page of a search. Nothing proves that it is complete.
+ * One page of a query's results, with statistics. Nothing proves that the results are complete.
  *
- * @param page the rows, and the cursor for the next page
- * @param index the index that the server used; null if it read the table
- * @param examined how many entries the server read
- * @param gaps the fields that it could not read in some of them
- * @param groups in place of the rows, if the search has groups or sums
+ * @param page the matching rows, and the cursor for the next page
+ * @param index the name of the secondary index that the server used; null for a table scan
+ * @param examined the number of entries that the server read for this page
+ * @param gaps the query's fields that were missing or unreadable in some of those entries
+ * @param groups the result rows if the query groups or aggregates, in which case {@code page} has no items
  */
 public record Found(
         Page<Row> page, @Nullable String index, long examined, List<Hits.Gap> gaps, List<Hits.Group> groups) {
-    /** A page without gaps and groups. */
+    /** Creates a page with no missing fields and no groups. */
     public Found(Page<Row> page, @Nullable String index, long examined) {
         this(page, index, examined, List.of(), List.of());
     }

@@ -5,14 +5,14 @@ import java.net.http.HttpClient;
 import java.util.Arrays;
 
 /**
- * Closes an {@link HttpClient} with its threads and connections. Since JDK 21 the class has methods for that. Before, a
- * client ends only some time after it was garbage-collected, or at once when its selector thread is interrupted. The
- * name of that thread contains the number at the end of {@link HttpClient#toString}.
+ * Closes an {@link HttpClient} with its threads and connections, on any supported JDK. JDK 21 added a method for that.
+ * An older client stops only some time after it is garbage-collected, or immediately if its selector thread is
+ * interrupted. That thread is found by its name, which contains the number at the end of {@link HttpClient#toString}.
  */
 final class HttpClientCloser {
     private HttpClientCloser() {}
 
-    /** Closes a client. Requests in progress fail. */
+    /** Closes an HTTP client, which fails its requests in progress. */
     static void of(HttpClient http) {
         try {
             HttpClient.class.getMethod("shutdownNow").invoke(http);
@@ -33,16 +33,19 @@ final class HttpClientCloser {
         }
     }
 
-    /** {@link Thread#getAllStackTraces} would stop the whole program while it reads every stack. */
+    /**
+     * Returns all live threads. Avoids {@link Thread#getAllStackTraces}, which pauses the whole JVM while it reads
+     * every stack.
+     */
     private static Thread[] threads() {
         ThreadGroup root = Thread.currentThread().getThreadGroup();
         while (root.getParent() != null) {
             root = root.getParent();
         }
-        for (int room = 256; ; room *= 2) {
-            Thread[] threads = new Thread[room];
+        for (int capacity = 256; ; capacity *= 2) {
+            Thread[] threads = new Thread[capacity];
             int count = root.enumerate(threads);
-            if (count < room) {
+            if (count < capacity) {
                 return Arrays.copyOf(threads, count);
             }
         }

@@ -23,11 +23,13 @@ import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries requests with {@code java.net.http}. No thread waits for an answer.
+ * The asynchronous transport, which sends requests with {@code java.net.http} and blocks no thread. It also holds the
+ * client's timeout and retry settings.
  *
- * @param tokens called before every attempt; if it returns null, no token is sent
- * @param timeout for one attempt, from sending to the end of the answer
- * @param retryFor how long after the start of a call another attempt may start
+ * @param tokens supplies the bearer token before every attempt; if it returns null, no token is sent
+ * @param timeout the timeout of one attempt, from sending the request to the end of the response
+ * @param retryFor how long after the start of a call a retry may still begin
+ * @param answerLengthMax the maximum size of a response body, in bytes
  */
 record HttpTransport(
         HttpClient http,
@@ -43,7 +45,7 @@ record HttpTransport(
     public CompletableFuture<ApiResponse> exchange(URI server, ApiRequest request, @Nullable String token) {
         CompletableFuture<HttpResponse<byte[]>> sent =
                 send(server, request, token, head -> new BoundedBody(answerLengthMax));
-        // The timeout is set on another future, because only cancelling the original ends the exchange.
+        // Set the timeout on a second future: the exchange is aborted only if the original future is cancelled.
         CompletableFuture<ApiResponse> read = new CompletableFuture<>();
         CompletableFuture<?> unused = sent.whenComplete((response, failure) -> {
             if (failure == null) {
@@ -56,16 +58,20 @@ record HttpTransport(
         return limited(read, server, request);
     }
 
-    /** Gives an exchange its timeout, and explains its failure. Cancelling the result cancels the exchange. */
+    /**
+     * Applies the request's timeout to an exchange, and converts its I/O failures and timeouts to
+     * {@link CallException}s. Cancelling the returned future cancels the exchange.
+     */
     CompletableFuture<ApiResponse> limited(CompletableFuture<ApiResponse> read, URI server, ApiRequest request) {
-        Duration longest = Objects.requireNonNullElse(request.timeout(), timeout);
+        Duration attemptTimeout = Objects.requireNonNullElse(request.timeout(), timeout);
         CompletableFuture<ApiResponse> answer = new CompletableFuture<>();
-        CompletableFuture<?> unused = read.orTimeout(longest.toNanos(), TimeUnit.NANOSECONDS)
+        CompletableFuture<?> unused = read.orTimeout(attemptTimeout.toNanos(), TimeUnit.NANOSECONDS)
                 .whenComplete((value, failure) -> {
                     if (failure == null) {
                         answer.complete(value);
                     } else {
-                        answer.completeExceptionally(explained(Task.cause(failure), server, request, longest));
+                        answer.completeExceptionally(
+                                classifyFailure(Task.cause(failure), server, request, attemptTimeout));
                     }
                 });
         CompletableFuture<?> unusedToo = answer.whenComplete((value, failure) -> {
@@ -97,26 +103,26 @@ record HttpTransport(
                 body);
     }
 
-    private static Throwable explained(Throwable cause, URI server, ApiRequest request, Duration longest) {
+    private static Throwable classifyFailure(Throwable cause, URI server, ApiRequest request, Duration attemptTimeout) {
         if (!(cause instanceof IOException) && !(cause instanceof TimeoutException)) {
             return cause;
         }
-        // The JDK has no separate exception for an answer that is not TLS.
-        boolean plain = cause instanceof SSLException
+        // The JDK has no exception type for a server that responds in plaintext, so match the message.
+        boolean plaintext = cause instanceof SSLException
                 && String.valueOf(cause.getMessage()).contains("nrecognized SSL message");
-        // Nor has it one for a connection that ends during the handshake.
-        boolean cut = cause instanceof SSLHandshakeException
+        // The JDK has no exception type for a connection closed during the TLS handshake, so match the message.
+        boolean closedInHandshake = cause instanceof SSLHandshakeException
                 && String.valueOf(cause.getMessage()).startsWith("Remote host");
-        CallException.Kind kind = cut
+        CallException.Kind kind = closedInHandshake
                 ? CallException.Kind.NOT_SENT
-                : plain || cause instanceof SSLHandshakeException
+                : plaintext || cause instanceof SSLHandshakeException
                         ? CallException.Kind.UNUSABLE
                         : cause instanceof ConnectException || cause instanceof HttpConnectTimeoutException
                                 ? CallException.Kind.NOT_SENT
                                 : CallException.Kind.UNANSWERED;
         String what = cause instanceof TimeoutException
-                ? "no answer within " + longest.toMillis() + " ms"
-                : plain
+                ? "no answer within " + attemptTimeout.toMillis() + " ms"
+                : plaintext
                         ? "the server does not use TLS at this address: use http:// instead of https://"
                         : cause.getClass().getSimpleName()
                                 + (cause.getMessage() == null ? "" : ": " + cause.getMessage());

@@ -1,14 +1,15 @@
 package io.blockdb.client;
 
 /**
- * A declared index, and how far the server that answered has built it.
+ * The definition of a secondary index, and its build progress on the server that responded.
  *
- * @param table its table
- * @param name its name
- * @param fields such as {@code customer.id, date:desc}
- * @param unique whether no two keys may have the same values in the fields
- * @param indexed how many entries of the ledger it has considered
- * @param entries how many entries the ledger has
- * @param bytes its size on disk
+ * @param table the indexed table
+ * @param name the name of the index
+ * @param fields the indexed JSON fields, such as {@code customer.id, date:desc}
+ * @param unique whether no two keys may have the same values in these fields
+ * @param indexed the number of ledger entries that the index has processed, including those of other tables. The index
+ *     is up to date when this equals {@code entries}
+ * @param entries the number of entries in the ledger
+ * @param bytes the size of the index on disk, in bytes
  */
 public record Index(String table, String name, String fields, boolean unique, long indexed, long entries, long bytes) {}

@@ -5,21 +5,25 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * A key and its table. Compared by value.
+ * Identifies a record by its table and its key. Two instances are equal if their tables and bytes are equal.
  *
- * <p>The bytes are not copied and must not be changed.
+ * <p>The byte array is not copied, and must not be modified.
  *
- * @param table name of the table, 1 to 255 bytes of UTF-8 without control characters
- * @param bytes 1 to 64,000 bytes
+ * @param table the name of the table: 1 to 255 bytes of UTF-8 without control characters
+ * @param bytes the key: 1 to 64,000 bytes
  */
 public record Key(String table, byte[] bytes) {
-    /** The table of a key if none is given. */
+    /** The name of the table that is used if a key is created without one. */
     public static final String DEFAULT_TABLE = "default";
 
-    /** The longest key, in bytes. */
+    /** The maximum length of a key, in bytes. */
     public static final int LENGTH_MAX = 64_000;
 
-    /** @throws IllegalArgumentException if the table's name or the key exceeds a limit */
+    /**
+     * Validates the table's name and the key's length.
+     *
+     * @throws IllegalArgumentException if the name is invalid, or the key is empty or too long
+     */
     public Key {
         TableName.of(table);
         if (bytes.length == 0 || bytes.length > LENGTH_MAX) {
@@ -27,25 +31,25 @@ public record Key(String table, byte[] bytes) {
         }
     }
 
-    /** A key of table {@code default}: the text in UTF-8. */
+    /** Returns a key in the table {@code default}, from a string encoded as UTF-8. */
     public static Key of(String key) {
         return new Key(DEFAULT_TABLE, StrictText.utf8(key));
     }
 
-    /** A key: the text in UTF-8. */
+    /** Returns a key in the given table, from a string encoded as UTF-8. */
     public static Key of(String table, String key) {
         return new Key(table, StrictText.utf8(key));
     }
 
-    /** A key of table {@code default}. */
+    /** Returns a binary key in the table {@code default}. */
     public static Key of(byte[] key) {
         return new Key(DEFAULT_TABLE, key);
     }
 
     /**
-     * The key decoded from UTF-8.
+     * Returns the key's bytes decoded as UTF-8, without the table's name.
      *
-     * @throws IllegalStateException if it is not UTF-8
+     * @throws IllegalStateException if the bytes are not valid UTF-8
      */
     public String text() {
         return StrictText.text(bytes, "the key");

@@ -7,24 +7,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Two signed checkpoints of one ledger contradict each other: the history trusted before is not the beginning of the
- * one that the server presents now. The exception carries both checkpoints, and the failed proof if there is one. Keep
- * them as evidence. The newer checkpoint was not remembered.
+ * Thrown if two signed checkpoints of one ledger contradict each other: the history that the client trusted earlier is
+ * not a prefix of the one that the server presents now. The exception contains both checkpoints, and the failed
+ * consistency proof if there is one. Keep them as evidence. The client does not store the received checkpoint.
  *
- * <p>{@link Kind#TWO_ROOTS} with {@link #convicted} keys is evidence that anybody can check: such a key signed two
- * histories. The other kinds alone do not prove bad intent. A database that was restored from an old backup looks the
- * same to a client as one that was tampered with.
+ * <p>{@link Kind#TWO_ROOTS} with {@link #convicted} keys is evidence that anybody can check, because each such key has
+ * signed two different histories. The other kinds alone do not prove malice: to a client, a database restored from an
+ * old backup looks the same as one that was tampered with.
  */
 public final class LedgerConflictException extends BlockDbClientException {
     private static final long serialVersionUID = 1L;
 
-    /** The kind of contradiction. */
+    /** The ways in which two checkpoints can conflict. */
     public enum Kind {
         /** Two checkpoints of the same size have different roots. */
         TWO_ROOTS,
-        /** The proof from the smaller to the larger one is invalid. */
+        /** The server's consistency proof from the smaller checkpoint to the larger one is invalid. */
         PROOF_FAILS,
-        /** The server has no such proof. */
+        /** The server provides no consistency proof between the two checkpoints. */
         NO_PROOF
     }
 
@@ -83,27 +83,30 @@ public final class LedgerConflictException extends BlockDbClientException {
         };
     }
 
-    /** The kind of contradiction. */
+    /** Returns how the two checkpoints conflict. */
     public Kind kind() {
         return kind;
     }
 
-    /** The newest trusted checkpoint, which stays remembered. */
+    /** Returns the checkpoint that the client trusted before the call, and still trusts. */
     public Checkpoint remembered() {
         return remembered;
     }
 
-    /** The checkpoint that was received now. */
+    /** Returns the conflicting checkpoint that the server has just sent. */
     public Checkpoint received() {
         return received;
     }
 
-    /** The invalid proof; null if there is none. */
+    /** Returns the invalid consistency proof for {@link Kind#PROOF_FAILS}, and otherwise null. */
     public @Nullable GrowthProof proof() {
         return proof;
     }
 
-    /** Keys that signed both checkpoints, although these have the same size and different roots. */
+    /**
+     * Returns the keys that are proved to have equivocated: they signed both checkpoints, which have the same size but
+     * different roots. Empty if there are none.
+     */
     public List<VerifierKey> convicted() {
         return convicted;
     }

@@ -7,7 +7,7 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps the checkpoint as long as the program runs. */
+/** Stores the trusted checkpoint in memory, so it is lost when the process ends. Thread-safe. */
 final class MemoryCheckpointStore implements CheckpointStore {
     private final Map<LedgerId, CheckpointStore> others = new ConcurrentHashMap<>();
     private @Nullable Checkpoint newest;

@@ -5,13 +5,13 @@ import io.blockdb.client.wire.ApiRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * It is not known whether a write was carried out. It was sent, but no valid answer arrived, even after all retries
- * that were safe. Or it is a verified write that the server has confirmed, and its check has failed with the cause of
- * this exception.
+ * Thrown if a write may or may not have committed. Either the write was sent but no valid response arrived, even after
+ * all safe retries, or the server acknowledged a verified write whose proof then failed its check. The cause describes
+ * the failure.
  *
- * <p>Repeating the same call is safe in write-once tables. Elsewhere it is safe for 24 hours with the same
- * {@link #idempotencyKey}, given to {@link Batch#idempotencyKey(String)}, and the same operations: the server then
- * answers a write that was carried out with its commit, and does not repeat it.
+ * <p>Repeating a put is safe in write-once tables. In other tables, resend the same operations within 24 hours, and
+ * pass this exception's {@link #idempotencyKey} to {@link Batch#idempotencyKey(String)}. If the write has already
+ * committed, the server then returns the original commit and writes nothing.
  */
 public final class OutcomeUnknownException extends BlockDbClientException {
     private static final long serialVersionUID = 1L;
@@ -23,7 +23,10 @@ public final class OutcomeUnknownException extends BlockDbClientException {
         this.idempotencyKey = idempotencyKey;
     }
 
-    /** The exception for a call that failed with the given cause. */
+    /**
+     * Creates the exception for a write request with an unknown outcome. The message says whether and how the request
+     * can safely be repeated.
+     */
     static OutcomeUnknownException of(ApiRequest call, Throwable cause) {
         String repeat = call.idempotencyKey() != null
                 ? "repeating it with the idempotency key " + call.idempotencyKey() + " is safe for 24 hours"
@@ -38,7 +41,7 @@ public final class OutcomeUnknownException extends BlockDbClientException {
     }
 
     /**
-     * The exception for a write that the server has confirmed and not proved.
+     * Creates the exception for a verified write that the server has acknowledged but not proved.
      *
      * @hidden
      */
@@ -52,7 +55,7 @@ public final class OutcomeUnknownException extends BlockDbClientException {
                 cause);
     }
 
-    /** The idempotency key that was sent with the write; null if there was none. */
+    /** Returns the idempotency key that was sent with the write, or null if it had none. */
     public @Nullable String idempotencyKey() {
         return idempotencyKey;
     }

@@ -4,21 +4,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A part of a listing.
+ * One page of a paginated result.
  *
- * @param items the items, in order; may be empty although more follow
- * @param cursor requests the next part; null if this is the last one
- * @param cut with shards, the moment that a scan or search has read, for {@link Scan#at(String)}; otherwise null
+ * @param items the page's items, in order; may be empty even though more pages follow
+ * @param cursor the cursor with which to request the next page; null on the last page
+ * @param cut with shards, the cross-shard snapshot that a scan or query has read, which you can pass to
+ *     {@link Scan#at(String)}; otherwise null
+ * @param <T> the type of the items
  */
 public record Page<T>(
         List<T> items, @Nullable String cursor, @Nullable String cut) {
 
-    /** A page without a cut. */
+    /** Creates a page without a cross-shard snapshot. */
     public Page(List<T> items, @Nullable String cursor) {
         this(items, cursor, null);
     }
 
-    /** Copies the list. */
+    /** Creates a page with an immutable copy of the items. */
     public Page {
         items = List.copyOf(items);
     }

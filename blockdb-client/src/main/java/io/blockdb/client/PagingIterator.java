@@ -8,9 +8,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks a listing page by page; the next page is requested when the previous one is used up.
+ * Iterates over a paginated result, and fetches the next page when the previous one is exhausted.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class PagingIterator<T> implements Iterator<T> {
     private final Function<@Nullable String, Page<T>> pages;
@@ -18,7 +18,11 @@ final class PagingIterator<T> implements Iterator<T> {
     private @Nullable String cursor;
     private boolean begun;
 
-    /** @param pages returns the page for a cursor; null requests the first page */
+    /**
+     * Creates an iterator that has not fetched anything yet.
+     *
+     * @param pages fetches the page for a cursor, or the first page for null
+     */
     PagingIterator(Function<@Nullable String, Page<T>> pages) {
         this.pages = pages;
     }

@@ -9,28 +9,30 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write that is proved to be in the ledger. Everything here comes from the evidence.
+ * The result of a verified write, which is proved to be in the ledger. The positions come from the checked proofs, not
+ * from the server's acknowledgement.
  *
- * @param entries the place of each write, in the order in which they were sent. A transaction has one for each key,
- *     except for a key that it has put and then deleted while it was absent
- * @param transaction the id for {@link BlockDbClient#bundle}; null for a batch in one ledger
- * @param verdict the keys that have signed, and what is not proved
+ * @param entries the position of each put and delete, in the order in which they were sent. A transaction has one for
+ *     each key, except for a key that was absent and that it put and then deleted
+ * @param transaction the id to pass to {@link BlockDbClient#bundle}; null for a batch within one ledger
+ * @param verdict the keys that signed the proofs, and what remains unproved
  */
 public record ProvedCommit(List<Place> entries, @Nullable String transaction, Verdict verdict) {
     /**
-     * Where a put or a delete is.
+     * The proved position of one put or delete in the ledger.
      *
-     * @param key the key
-     * @param ledger its ledger
-     * @param sequence number of the entry in the ledger
-     * @param height height of its block
-     * @param blockHash hash of its block
+     * @param key the table and key that were written
+     * @param ledger the ledger that holds the entry
+     * @param sequence the entry's sequence number in that ledger
+     * @param height the height of the entry's block
+     * @param blockHash the hash of the entry's block
      * @param timestamp the block's time, in microseconds since the Unix epoch
-     * @param existing whether a write-once key had this value already, so that this is the place of an earlier write
+     * @param existing whether a write-once key already had this value, so that this is the position of the earlier
+     *     write
      */
     public record Place(
             Key key, LedgerId ledger, long sequence, long height, Hash blockHash, long timestamp, boolean existing) {
-        /** The {@link #timestamp} as an instant. */
+        /** Returns the block's {@link #timestamp} as an instant. */
         public Instant time() {
             return TimeText.instant(timestamp);
         }
@@ -41,12 +43,12 @@ public record ProvedCommit(List<Place> entries, @Nullable String transaction, Ve
         }
     }
 
-    /** Copies the list. */
+    /** Creates a result with an immutable copy of the entries. */
     public ProvedCommit {
         entries = List.copyOf(entries);
     }
 
-    /** Whether write-once keys had all these values already, so that nothing was added. */
+    /** Returns whether the write added nothing, because all its keys are write-once and already had the same values. */
     public boolean existing() {
         return !entries.isEmpty() && entries.stream().allMatch(Place::existing);
     }

@@ -4,9 +4,10 @@ import io.blockdb.proof.ProvedState;
 import io.blockdb.proof.StateProof;
 
 /**
- * One page of a proof of state that was checked.
+ * One checked page of a state proof.
  *
- * @param proof the evidence; {@link StateProof#toJson} gives one line of a file for {@code check-state}
- * @param state what it proves
+ * @param proof the proof itself. {@link StateProof#toJson} returns it as one line of a file for
+ *     {@code blockdb-cli check-state}
+ * @param state the revisions and checkpoint that the page proves
  */
 public record ProvedPage(StateProof proof, ProvedState state) {}

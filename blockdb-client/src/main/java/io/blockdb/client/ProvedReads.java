@@ -16,15 +16,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads of proved tables. Each proves that nothing is missing, and is at least as new as this client's last write and
- * its remembered checkpoint. None falls back to a plain read or a receipt: a table that is not proved gives a
- * {@link RefusedException}, and an answer that is not proved an {@link UnprovedException}.
+ * Reads that come with a state proof, obtained from {@link BlockDbClient#proved}. Each read proves that its result is
+ * complete. A read of the present is at least as new as this client's last write and its remembered checkpoint, unless
+ * it explicitly allows stale data. No read falls back to a weaker guarantee: a table without state proofs causes a
+ * {@link RefusedException}, and a response that is not proved an {@link UnprovedException}.
  *
- * <p>A revision's value is null if it was erased or is withheld; its state says which. Expiry is judged by this
- * machine's clock. Lists are fetched page by page, and are complete only when their iterator has ended without an
- * exception.
+ * <p>A revision's value is null if it was erased or the server withholds it; the revision's state says which. Expiry is
+ * evaluated with this machine's clock. Lists are fetched page by page, and are proved complete only once their iterator
+ * has ended without an exception.
  *
- * <p>Threading: any thread; an iterator belongs to one.
+ * <p>Thread-safe, but each iterator must be used by one thread at a time.
  */
 public final class ProvedReads {
     private final TrustedDatabase trusted;
@@ -37,14 +38,18 @@ public final class ProvedReads {
         this.clock = clock;
     }
 
-    /** The newest revision of a key. Empty proves that the key is absent: never written, deleted or expired. */
+    /**
+     * Returns the proved newest revision of a key. An empty result proves that the key is absent: never written,
+     * deleted or expired.
+     */
     public Optional<ProvedRevision> get(Key key) {
         return one(StateQuestion.key(key.tableName(), key.bytes()));
     }
 
     /**
-     * Like {@link #get(Key)}, but it may miss the writes of the last {@code age}, also those of this client. So it
-     * seldom needs a new signature while the table is written to.
+     * Reads a key like {@link #get(Key)}, but with bounded staleness: the result may miss writes made within the last
+     * {@code age}, including this client's own. In return, the read rarely needs a new signature while the table is
+     * being written to.
      *
      * @throws IllegalArgumentException if the age is negative
      */
@@ -55,7 +60,7 @@ public final class ProvedReads {
         return trusted.agedReads().get(key.tableName(), key.bytes(), age, clock.instant());
     }
 
-    /** Like {@link #get(Key)}, for the state after the block of the given height. */
+    /** Reads a key like {@link #get(Key)}, as of the end of the block with the given height. */
     public Optional<ProvedRevision> getAt(Key key, long height) {
         return one(StateQuestion.key(key.tableName(), key.bytes()).at(height + 1));
     }
@@ -68,28 +73,36 @@ public final class ProvedReads {
         return found;
     }
 
-    /** Every revision of a key, the oldest first, including deletions and expired revisions. */
+    /** Returns the proved complete history of a key, oldest first, including deletions and expired revisions. */
     public Iterable<ProvedRevision> history(Key key) {
         return read(StateQuestion.history(key.tableName(), key.bytes()));
     }
 
-    /** All keys of a table that begin with a text. With shards they come shard after shard, each in order. */
+    /**
+     * Returns the newest revisions of all present keys of a table that begin with a prefix, in key order. With shards,
+     * the keys are listed shard by shard, and are in order only within each shard.
+     */
     public Iterable<ProvedRevision> scan(String table, String prefix) {
         return read(StateQuestion.prefix(TableName.of(table), StrictText.utf8(prefix)));
     }
 
-    /** The answer to any question, such as a range or a past state. Only a history has absent keys. */
+    /**
+     * Returns the proved result of any state query, such as a key range or a past state. Deletions and expired
+     * revisions are included only if the query is for a history.
+     */
     public Iterable<ProvedRevision> read(StateQuestion question) {
         return () -> warnings.of(new StateRead(trusted, question, AsOf.NOW, clock.instant(), null), question, AsOf.NOW)
                 .iterator();
     }
 
     /**
-     * The answer to any question at any moment, with its verdict.
+     * Runs a state query at the given point in time, and returns its proved rows with a verdict.
      *
-     * @throws UnprovedException also if the question is about one value, and that is withheld
-     * @throws RefusedException also if the server lacks the moment ({@link RefusedException#isMissingMoment})
-     * @throws IllegalArgumentException if the heights do not fit the shards
+     * @throws UnprovedException if a proof is invalid, or if the query is for one key and the server withholds its
+     *     value
+     * @throws RefusedException if the server rejects the query, for example because it lacks that point in time
+     *     ({@link RefusedException#isMissingMoment})
+     * @throws IllegalArgumentException if the number of heights does not match the shards
      */
     public Answer answer(StateQuestion question, AsOf asOf) {
         return warnings.of(new StateRead(trusted, question, asOf, clock.instant(), null), question, asOf)
@@ -97,27 +110,34 @@ public final class ProvedReads {
     }
 
     /**
-     * Like {@link #answer(StateQuestion, AsOf)}, and keeps the evidence.
+     * Runs a state query like {@link #answer(StateQuestion, AsOf)}, and also hands over the proofs so that you can save
+     * them.
      *
-     * @param file takes the lines of a file for {@code check-state}. The file is whole when the answer has ended
+     * @param file receives the lines of a proof file for {@code blockdb-cli check-state}. The file is complete once all
+     *     rows have been read
      */
     public Answer answer(StateQuestion question, AsOf asOf, Consumer<String> file) {
         return warnings.of(new StateRead(trusted, question, asOf, clock.instant(), file), question, asOf)
                 .begin();
     }
 
-    /** The pages of an answer with their evidence. With shards, they may have only a part of a transaction. */
+    /**
+     * Returns the checked pages of a state query, each with its proof. With shards, the pages may contain only part of
+     * a cross-shard transaction.
+     */
     public Iterable<ProvedPage> pages(StateQuestion question) {
         return () -> new StatePager(trusted, question);
     }
 
     /**
-     * All changes between two moments. It reads the proved list of all keys in the range, with shards one after the
-     * other.
+     * Lists all changes between two points in time, with proof that none is missing, and returns the verdict. This
+     * reads the proved list of all keys in the query's range, one shard after another.
      *
-     * @param from null for before the first entry
-     * @param query its author must be as the ledger has it, because no name is proved
-     * @param changes takes each record once it is checked
+     * @param from the start of the period; null for before the first entry
+     * @param to the end of the period
+     * @param query the table and filters. Give an author as the ledger records it, because the names of principals are
+     *     not proved
+     * @param changes receives each changed record once it has been checked
      */
     public Verdict diff(@Nullable AsOf from, AsOf to, DiffQuery query, Consumer<RecordChange> changes) {
         Verdict verdict = new DiffRead(trusted, from, to, query, clock.instant()).proved(changes);

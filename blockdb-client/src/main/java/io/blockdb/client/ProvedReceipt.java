@@ -4,10 +4,10 @@ import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.Receipt;
 
 /**
- * A receipt that passed all checks: it is for the requested entry, signed with the verifier keys, and its checkpoint
- * continues the remembered one.
+ * A receipt (inclusion proof) that has passed all checks: it is for the requested entry, and its checkpoint is signed
+ * by the verifier keys and extends the remembered one.
  *
- * @param receipt the receipt; keep it ({@link Receipt#toJson}), and anybody can check it later
- * @param entry the proved entry; see {@link ProvedEntry} for what is not proved
+ * @param receipt the receipt itself. Save its {@link Receipt#toJson}, and anybody can check it later
+ * @param entry the entry that the receipt proves; {@link ProvedEntry} describes what remains unproved
  */
 public record ProvedReceipt(Receipt receipt, ProvedEntry entry) {}

@@ -14,15 +14,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the warnings of historical reads to the program, whose results have no place for them.
+ * Reports the warnings of historical reads, about expired records and recording gaps, to the application's listener.
+ * The reads' result types have no field for them.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 record ReadWarnings(ClientCallExecutor runner, Consumer<String> listener) {
     private static final int REMEMBERED_MAX = 1_000;
 
     /**
-     * The default listener. It skips repetitions, because one old break would otherwise be logged with every history.
+     * Returns the default listener, which logs each distinct warning once. Otherwise one old recording gap would be
+     * logged with every history read.
      */
     static Consumer<String> toLog() {
         Set<String> logged = ConcurrentHashMap.newKeySet();
@@ -41,16 +43,19 @@ record ReadWarnings(ClientCallExecutor runner, Consumer<String> listener) {
     }
 
     /**
-     * Reports what the server sends beside the answer to a call.
+     * Wraps a call so that the warnings in its response are reported to the listener.
      *
-     * @param table null for all tables
-     * @param expected false for the present and for later pages, which have no warnings
+     * @param table the table to name in the warnings; null if the call covers all tables
+     * @param expected whether the response can have warnings. Reads of the present and later pages have none
      */
     <T> ApiCall<T> of(@Nullable TableName table, boolean expected, ApiCall<T> call) {
         return expected ? call.withNotes(notes -> notes.all().forEach(sentence -> report(table, sentence))) : call;
     }
 
-    /** Reports the warnings of a verified or proved read, which sees for itself what has expired. */
+    /**
+     * Makes a verified or proved read report its warnings, and returns it. The read detects expired records itself, and
+     * recording gaps are requested after its first fetch.
+     */
     CheckedRead of(CheckedRead read, StateQuestion question, AsOf asOf) {
         TableName table = question.table();
         read.onExpiredSince(asOf, sentence -> report(table, sentence));
@@ -61,7 +66,10 @@ record ReadWarnings(ClientCallExecutor runner, Consumer<String> listener) {
         return read;
     }
 
-    /** A proof has no breaks, so they need a request. Its failure becomes a warning, and does not cost the answer. */
+    /**
+     * Requests and reports the recording gaps of a period, which proofs do not contain. If the request fails, that is
+     * reported as a warning and does not fail the read.
+     */
     void reportBreaks(TableName table, @Nullable AsOf from, ReadPoint to) {
         try {
             runner.call(DiffCalls.breaks(table, from == null ? null : from.point(), to)
@@ -79,7 +87,7 @@ record ReadWarnings(ClientCallExecutor runner, Consumer<String> listener) {
         try {
             listener.accept(warning);
         } catch (RuntimeException e) {
-            // It would pass for a malformed answer, and the request would be repeated.
+            // If propagated, this exception could be taken for a malformed response, and cause a retry.
             log().log(System.Logger.Level.ERROR, "The listener of onWarning failed on: " + warning, e);
         }
     }

@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server refused a request and gave the reason ({@code application/problem+json}). If the request was a write,
- * nothing was written. The client has already made all retries that were worthwhile.
+ * Thrown if the server rejects a request, with the reason that it gave in {@code application/problem+json}. If the
+ * request was a write, nothing was written. The client has already retried if the error was temporary.
  */
 public final class RefusedException extends BlockDbClientException {
     private static final long serialVersionUID = 1L;
@@ -22,7 +22,7 @@ public final class RefusedException extends BlockDbClientException {
     }
 
     /**
-     * The refusal of a read at a moment that the database does not have.
+     * Creates the exception for a read at a point in time that the database does not have.
      *
      * @hidden
      */
@@ -32,7 +32,7 @@ public final class RefusedException extends BlockDbClientException {
     }
 
     /**
-     * The refusal of a put whose key exists.
+     * Creates the exception for a put of a write-once key that already exists.
      *
      * @hidden
      */
@@ -42,7 +42,7 @@ public final class RefusedException extends BlockDbClientException {
     }
 
     /**
-     * What the server has said.
+     * Returns the server's error message, without the error name and status.
      *
      * @hidden
      */
@@ -51,37 +51,40 @@ public final class RefusedException extends BlockDbClientException {
         return problem.message();
     }
 
-    /** The status of the answer, 400 to 599. */
+    /** Returns the HTTP status of the response, 400 to 599. */
     public int status() {
         return problem.status();
     }
 
     /**
-     * The name of the error, as the server's documentation lists them: {@code DuplicateKey}, {@code Conflict},
+     * Returns the name of the error, as listed in the server's documentation: {@code DuplicateKey}, {@code Conflict},
      * {@code Erased}, {@code Forbidden}, {@code DiskFull} and so on.
      */
     public String error() {
         return problem.error();
     }
 
-    /** Whether a key of a write-once table already has another value. Most callers have to handle this case. */
+    /** Returns whether a key of a write-once table already has another value. Most callers need to handle this case. */
     public boolean isDuplicateKey() {
         return error().equals("DuplicateKey");
     }
 
-    /** Whether a read has asked for a time in the future, or for a block that the ledger does not have. */
+    /**
+     * Returns whether a read requested a point in time that does not exist: a future timestamp, or a block that the
+     * ledger does not have.
+     */
     public boolean isMissingMoment() {
         return problem.isMissingMoment();
     }
 
-    /** Whether a condition of the batch does not hold: see {@link Batch#expect}. */
+    /** Returns whether a write's condition, such as one set with {@link Batch#expect}, did not hold. */
     public boolean isConditionFailed() {
         return "CONDITION_FAILED".equals(problem.reason());
     }
 
     /**
-     * Whether a transaction has failed because of other transactions, or because the server has aborted it. A new one
-     * may succeed.
+     * Returns whether a transaction failed because of a conflict, a deadlock or a lock timeout, or because the server
+     * aborted it. Retrying in a new transaction may succeed.
      */
     public boolean isTransactionConflict() {
         return isConditionFailed()
@@ -90,42 +93,52 @@ public final class RefusedException extends BlockDbClientException {
                 || problem.isTransactionAborted();
     }
 
-    /** Whether another key has the same values in the fields of a unique index. */
+    /** Returns whether the write violates a unique index, because another key has the same values in its fields. */
     public boolean isDuplicateValue() {
         return "DUPLICATE_VALUE".equals(problem.reason());
     }
 
-    /** Whether a value fails the rule of its table. The message names the part of the rule. */
+    /**
+     * Returns whether a value violates its table's {@linkplain BlockDbClient#setRule constraint}. The message names the
+     * part of the constraint that failed.
+     */
     public boolean isRuleViolated() {
         return "RULE_VIOLATED".equals(problem.reason());
     }
 
-    /** Whether a retention rule or a legal hold forbids the erasure. */
+    /** Returns whether an erasure was rejected because of a retention rule or a legal hold. */
     public boolean isRetained() {
         return "RETAINED".equals(problem.reason());
     }
 
     /**
-     * If a condition does not hold, the sequence number of the key's newest revision; -1 if the key is absent, or if
-     * the request was refused for another reason.
+     * Returns the sequence number of the newest revision of the key whose condition failed. Returns -1 if that key is
+     * absent, or if the request was rejected for another reason.
      */
     public long currentSequence() {
         return problem.currentSequence();
     }
 
-    /** Numbers of the operations of the batch that caused the refusal, from 0; empty if the whole request caused it. */
+    /**
+     * Returns the zero-based indexes of the batch's operations that caused the rejection, or an empty list if the
+     * request was rejected as a whole.
+     */
     public List<Integer> operations() {
         return problem.operations();
     }
 
     /**
-     * Sequence number of the entry that erased the requested value; -1 if the request was refused for another reason.
+     * Returns the sequence number of the entry that erased the requested value, or -1 if the request was rejected for
+     * another reason.
      */
     public long erasureSequence() {
         return problem.erasureSequence();
     }
 
-    /** How long the server asks to wait before the next try; null if it does not say. */
+    /**
+     * Returns how long the server asks the client to wait before retrying ({@code Retry-After}), or null if it does not
+     * say.
+     */
     public @Nullable Duration retryAfter() {
         return problem.retryAfter();
     }

@@ -13,7 +13,10 @@ import io.blockdb.service.WriteResult;
 import java.io.IOException;
 import java.util.function.Function;
 
-/** Converts what the shared calls have read into the client's own types. */
+/**
+ * Converts the results of the low-level calls in {@code client.wire}, which the command line shares, to the client's
+ * public types.
+ */
 final class ResultConverter {
     private ResultConverter() {}
 

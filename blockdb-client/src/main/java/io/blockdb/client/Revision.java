@@ -10,22 +10,24 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One entry of a key, as the server reports it. It is not proved; {@link BlockDbClient#receipt(Key, long)} proves it.
+ * One entry in a key's history, as reported by the server without proof. To prove it, call
+ * {@link BlockDbClient#receipt(Key, long)}.
  *
- * <p>The arrays are not copied and must not be changed.
+ * <p>The byte arrays are not copied, and must not be modified.
  *
- * @param key the key
+ * @param key the entry's table and key
  * @param deletion whether the entry deletes the key
- * @param value the value; null for a deletion, or if it was erased
- * @param sequence number of the entry in the ledger
- * @param height height of its block
- * @param blockHash hash of its block
+ * @param value the value; null for a deletion, or if the value was erased
+ * @param sequence the entry's sequence number in its ledger
+ * @param height the height of the entry's block
+ * @param blockHash the hash of the entry's block
  * @param timestamp the block's time, in microseconds since the Unix epoch
- * @param expiresAt when it expires, in microseconds since the Unix epoch; 0 = never
- * @param erasureSequence sequence number of the entry that erased the value; -1 if it was not erased
- * @param author the id of the principal who wrote it, with its end user as {@link io.blockdb.base.Author#parse} reads
- *     it; empty if none was recorded, or if the server is too old to say
- * @param authorName the name of that principal; null if there is none, or if the caller may not see it
+ * @param expiresAt when the entry expires, in microseconds since the Unix epoch; 0 if never
+ * @param erasureSequence the sequence number of the entry that erased the value; -1 if the value was not erased
+ * @param author the id of the principal who wrote the entry, with any end user, in the form that
+ *     {@link io.blockdb.base.Author#parse} reads; empty if no author was recorded, or if the server is too old to
+ *     report one
+ * @param authorName the name of that principal; null if it has none, or if the caller may not see it
  */
 public record Revision(
         Key key,
@@ -39,15 +41,15 @@ public record Revision(
         long erasureSequence,
         String author,
         @Nullable String authorName) {
-    /** Which end of a history comes first. */
+    /** The order in which a history lists its revisions. */
     public enum Order {
         /** The order in which the revisions were written. */
         OLDEST_FIRST,
-        /** The reverse. */
+        /** The reverse of the order in which the revisions were written. */
         NEWEST_FIRST
     }
 
-    /** A revision without an author. */
+    /** Creates a revision without an author. */
     public Revision(
             Key key,
             boolean deletion,
@@ -62,9 +64,9 @@ public record Revision(
     }
 
     /**
-     * The value decoded from UTF-8.
+     * Returns the value decoded as UTF-8.
      *
-     * @throws IllegalStateException if there is no value, or it is not UTF-8
+     * @throws IllegalStateException if the entry is a deletion, or its value was erased or is not valid UTF-8
      */
     public String text() {
         if (value == null) {
@@ -74,17 +76,22 @@ public record Revision(
         return StrictText.text(value, "the value");
     }
 
-    /** The {@link #text} as {@link JsonObjects#parse(byte[])} reads it, with every digit. */
+    /**
+     * Parses the value as a JSON object with {@link JsonObjects#parse(byte[])}, which keeps numbers exact.
+     *
+     * @throws IllegalStateException if the entry is a deletion, or its value was erased or is not valid UTF-8
+     * @throws IllegalArgumentException if the value is not a JSON object
+     */
     public Map<String, @Nullable Object> json() {
         return JsonObjects.parse(StrictText.utf8(text()));
     }
 
-    /** The {@link #timestamp} as an instant. */
+    /** Returns the block's {@link #timestamp} as an instant. */
     public Instant time() {
         return TimeText.instant(timestamp);
     }
 
-    /** When it expires; empty if it never does. */
+    /** Returns when the entry expires, or empty if it never does. */
     public Optional<Instant> expiry() {
         return TimeText.expiry(expiresAt);
     }

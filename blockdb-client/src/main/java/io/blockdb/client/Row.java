@@ -11,21 +11,21 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key and its value, as a scan returns them. They are not proved.
+ * A key and its value, as returned by a scan, a query or a read in a transaction. They are not proved.
  *
- * <p>The arrays are not copied and must not be changed.
+ * <p>The byte arrays are not copied, and must not be modified.
  *
- * @param key the key
+ * @param key the record's table and key
  * @param value the value; null if it was erased
- * @param sequence number of the entry in the ledger
- * @param expiresAt when it expires, in microseconds since the Unix epoch; 0 = never
- * @param erasureSequence sequence number of the entry that erased the value; -1 if it was not erased
+ * @param sequence the entry's sequence number in its ledger; -1 for an uncommitted write of the reading transaction
+ * @param expiresAt when the entry expires, in microseconds since the Unix epoch; 0 if never
+ * @param erasureSequence the sequence number of the entry that erased the value; -1 if the value was not erased
  */
 public record Row(Key key, byte @Nullable [] value, long sequence, long expiresAt, long erasureSequence) {
     /**
-     * The value decoded from UTF-8.
+     * Returns the value decoded as UTF-8.
      *
-     * @throws IllegalStateException if it was erased, or is not UTF-8
+     * @throws IllegalStateException if the value was erased, or is not valid UTF-8
      */
     public String text() {
         if (value == null) {
@@ -35,20 +35,27 @@ public record Row(Key key, byte @Nullable [] value, long sequence, long expiresA
     }
 
     /**
-     * Some fields of the JSON value, such as {@code customer.name, total}, as {@link Query#select} returns them.
+     * Extracts fields from the JSON value, by name, with the types that {@link Query#select} returns. A missing field
+     * maps to null.
      *
-     * @throws IllegalArgumentException if the names cannot be read
+     * @param names the fields, separated by commas, such as {@code customer.name, total}
+     * @throws IllegalArgumentException if the names cannot be parsed
      */
     public Map<String, @Nullable Object> fields(String names) {
         return Query.of(TableName.DEFAULT).fields(names).select(value);
     }
 
-    /** The {@link #text} as {@link JsonObjects#parse(byte[])} reads it, with every digit. */
+    /**
+     * Parses the value as a JSON object with {@link JsonObjects#parse(byte[])}, which keeps numbers exact.
+     *
+     * @throws IllegalStateException if the value was erased, or is not valid UTF-8
+     * @throws IllegalArgumentException if the value is not a JSON object
+     */
     public Map<String, @Nullable Object> json() {
         return JsonObjects.parse(StrictText.utf8(text()));
     }
 
-    /** When it expires; empty if it never does. */
+    /** Returns when the entry expires, or empty if it never does. */
     public Optional<Instant> expiry() {
         return TimeText.expiry(expiresAt);
     }

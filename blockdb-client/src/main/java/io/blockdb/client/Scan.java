@@ -9,18 +9,20 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects keys of a table: {@code Scan.of("files").prefix("docs/")}. Immutable; every method returns a changed copy.
- * The result is in the order of the keys' bytes and shows the state of one moment, however many pages it has.
+ * Selects a range of a table's keys for {@link BlockDbClient#scan}: {@code Scan.of("files").prefix("docs/")}. The
+ * result is sorted by the keys' bytes, and all its pages come from one snapshot.
  *
- * @param table the table
- * @param prefix the prefix of the keys; null for all keys
- * @param from first key of the range; null for the first of the table
- * @param to first key after the range; null if there is no upper end
- * @param at height of the block whose state is read; null for the newest state
- * @param reverse whether the last key comes first
- * @param pageSize how many rows one request returns, 1 to 1,000
- * @param cut the cut of shards or the time whose state is read; it takes the place of {@code at}
- * @param sinceExpired whether a past state has the entries that have expired since
+ * <p>Immutable: each method returns a modified copy.
+ *
+ * @param table the name of the table
+ * @param prefix the prefix that the keys must have; null for any. It cannot be combined with {@code from} or {@code to}
+ * @param from the start of the range, inclusive; null for no lower bound
+ * @param to the end of the range, exclusive; null for no upper bound
+ * @param at the height of the block after which the state is read; null for the present, or if {@code cut} is set
+ * @param reverse whether to list the keys in descending order
+ * @param pageSize the maximum number of rows that each request returns, 1 to 1,000
+ * @param cut the cross-shard snapshot or ISO 8601 timestamp to read at, as an alternative to {@code at}; otherwise null
+ * @param sinceExpired whether a past state includes the entries that were live then but have expired since
  */
 public record Scan(
         String table,
@@ -35,8 +37,10 @@ public record Scan(
     private static final int PAGE_SIZE_MAX = 1000;
 
     /**
-     * @throws IllegalArgumentException if the table's name or the page size exceeds a limit, or prefix and range are
-     *     both given
+     * Validates the scan.
+     *
+     * @throws IllegalArgumentException if the table's name or the page size is invalid, if both a prefix and a range
+     *     are given, or if both {@code at} and {@code cut} are
      */
     public Scan {
         TableName.of(table);
@@ -51,7 +55,7 @@ public record Scan(
         }
     }
 
-    /** A scan without the entries that have expired since. */
+    /** Creates a scan that omits the entries that have expired since its point in time. */
     public Scan(
             String table,
             byte @Nullable [] prefix,
@@ -64,7 +68,7 @@ public record Scan(
         this(table, prefix, from, to, at, reverse, pageSize, cut, false);
     }
 
-    /** A scan without a cut. */
+    /** Creates a scan of the present or of a block height, which omits the entries that have expired since. */
     public Scan(
             String table,
             byte @Nullable [] prefix,
@@ -76,57 +80,57 @@ public record Scan(
         this(table, prefix, from, to, at, reverse, pageSize, null);
     }
 
-    /** All keys of a table. */
+    /** Returns a scan of all keys of a table, in their current state, with pages of 1,000 rows. */
     public static Scan of(String table) {
         return new Scan(table, null, null, null, null, false, PAGE_SIZE_MAX);
     }
 
-    /** Selects the keys that begin with these bytes. */
+    /** Restricts the scan to the keys that begin with the given bytes. */
     public Scan prefix(byte[] bytes) {
         return new Scan(table, bytes, from, to, at, reverse, pageSize, cut, sinceExpired);
     }
 
-    /** Selects the keys that begin with the UTF-8 of a text. */
+    /** Restricts the scan to the keys that begin with a string, encoded as UTF-8. */
     public Scan prefix(String text) {
         return prefix(StrictText.utf8(text));
     }
 
-    /** Selects the keys from this one on, inclusive. */
+    /** Sets the start of the key range, inclusive. */
     public Scan from(byte[] key) {
         return new Scan(table, prefix, key, to, at, reverse, pageSize, cut, sinceExpired);
     }
 
-    /** Selects the keys before this one. */
+    /** Sets the end of the key range, exclusive. */
     public Scan to(byte[] key) {
         return new Scan(table, prefix, from, key, at, reverse, pageSize, cut, sinceExpired);
     }
 
-    /** Reads the state after the block of this height. */
+    /** Makes the scan read the state after the block with the given height. */
     public Scan at(long height) {
         return new Scan(table, prefix, from, to, height, reverse, pageSize, null, sinceExpired);
     }
 
-    /** Reads the state of all shards at the {@link Page#cut} of an earlier answer. */
+    /** Makes the scan read a cross-shard snapshot, given as the {@link Page#cut} of an earlier result. */
     public Scan at(String earlier) {
         return new Scan(table, prefix, from, to, null, reverse, pageSize, earlier, sinceExpired);
     }
 
-    /** Reads the state of a past time. */
+    /** Makes the scan read the state at a past timestamp. */
     public Scan at(Instant time) {
         return at(time.toString());
     }
 
-    /** Shows a past state with the entries that have expired since. */
+    /** Makes a scan of a past state include the entries that were live then but have expired since. */
     public Scan withSinceExpired() {
         return new Scan(table, prefix, from, to, at, reverse, pageSize, cut, true);
     }
 
-    /** Returns the last key first. */
+    /** Makes the scan list the keys in descending order. */
     public Scan reversed() {
         return new Scan(table, prefix, from, to, at, true, pageSize, cut, sinceExpired);
     }
 
-    /** Sets the number of rows for each request. */
+    /** Sets the maximum number of rows that each request returns, 1 to 1,000. */
     public Scan pageSize(int rows) {
         return new Scan(table, prefix, from, to, at, reverse, rows, cut, sinceExpired);
     }
@@ -143,7 +147,11 @@ public record Scan(
         return PagedQuery.scan(TableName.of(table), range(), reverse, false).sinceExpired(sinceExpired);
     }
 
-    /** A server of 0.3.0 follows the cursor of another scan out of the range. Asking again would not help. */
+    /**
+     * Checks that all keys of a page are within this scan's range, and returns the page. Given another scan's cursor, a
+     * server of release 0.3.0 returns keys outside the range. The check runs after the retry loop, because a retry
+     * would not help.
+     */
     Page<Row> requireInRange(Page<Row> page) {
         KeyRange range = range();
         if (!page.items().stream().allMatch(row -> range.contains(row.key().bytes()))) {

@@ -16,26 +16,28 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue between the thread that reads the events of a connection and the thread that uses them. Reading pauses
- * while the queue is long, so this program's memory stays bounded and the server sees a slow reader.
+ * Passes the server-sent events of one connection from the HTTP client's thread to the thread that consumes them. It
+ * applies backpressure: reading pauses while too much data is queued, so memory stays bounded and the server sees a
+ * slow reader.
  */
 final class ServerEventQueue implements BodySubscriber<ServerEventQueue> {
-    private static final int WAITING_MAX = 1 << 20;
+    /** The number of characters of queued event data above which reading pauses. It resumes at half this number. */
+    private static final int QUEUED_CHARS_MAX = 1 << 20;
 
     private final LinkedBlockingQueue<Signal> signals = new LinkedBlockingQueue<>();
     private final EventParser parser;
-    private final AtomicInteger waiting = new AtomicInteger();
+    private final AtomicInteger queuedChars = new AtomicInteger();
     private volatile @Nullable Subscription subscription;
-    private volatile boolean heardOf;
+    private volatile boolean dataArrived;
     private boolean paused;
 
-    /** An event, or the end of the connection. */
+    /** A queue element: either an event, or the exception that describes how the connection ended. */
     private record Signal(
             @Nullable ServerEvent event, @Nullable IOException end) {}
 
     ServerEventQueue(int eventLengthMax) {
         parser = new EventParser(eventLengthMax, event -> {
-            waiting.addAndGet(event.data().length());
+            queuedChars.addAndGet(event.data().length());
             signals.add(new Signal(event, null));
         });
     }
@@ -53,13 +55,13 @@ final class ServerEventQueue implements BodySubscriber<ServerEventQueue> {
 
     @Override
     public void onNext(List<ByteBuffer> pieces) {
-        heardOf = true;
+        dataArrived = true;
         try {
             for (ByteBuffer piece : pieces) {
                 parser.accept(piece);
             }
             synchronized (this) {
-                paused = waiting.get() > WAITING_MAX;
+                paused = queuedChars.get() > QUEUED_CHARS_MAX;
             }
             resume();
         } catch (IOException e) {
@@ -90,9 +92,9 @@ final class ServerEventQueue implements BodySubscriber<ServerEventQueue> {
     }
 
     /**
-     * The next event; null if none arrived in time.
+     * Waits for the next event, and returns null if none arrives in time.
      *
-     * @throws IOException if the connection ended; all events before that were returned
+     * @throws IOException if the connection has ended and all its events have been returned
      */
     @Nullable
     ServerEvent poll(Duration wait) throws IOException, InterruptedException {
@@ -106,7 +108,7 @@ final class ServerEventQueue implements BodySubscriber<ServerEventQueue> {
         }
         boolean resumes;
         synchronized (this) {
-            resumes = waiting.addAndGet(-event.data().length()) <= WAITING_MAX / 2 && paused;
+            resumes = queuedChars.addAndGet(-event.data().length()) <= QUEUED_CHARS_MAX / 2 && paused;
             if (resumes) {
                 paused = false;
             }
@@ -117,20 +119,20 @@ final class ServerEventQueue implements BodySubscriber<ServerEventQueue> {
         return event;
     }
 
-    /** Whether anything arrived since the last call, even just a heartbeat. */
+    /** Returns whether any data has arrived since the previous call, even just a heartbeat. */
     boolean hadActivity() {
-        boolean heard = heardOf;
-        heardOf = false;
-        return heard;
+        boolean arrived = dataArrived;
+        dataArrived = false;
+        return arrived;
     }
 
-    /** Ends the connection, and wakes the thread that waits for its events. */
+    /** Closes the connection, and wakes the thread that is blocked in {@link #poll}. */
     void end() {
         close();
         signals.add(new Signal(null, new IOException("it was closed")));
     }
 
-    /** Ends the connection. */
+    /** Closes the connection without waking a thread that is blocked in {@link #poll}. */
     void close() {
         Subscription open = subscription;
         if (open != null) {

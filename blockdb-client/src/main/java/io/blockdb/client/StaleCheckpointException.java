@@ -3,9 +3,9 @@ package io.blockdb.client;
 import io.blockdb.proof.Checkpoint;
 
 /**
- * A server answered with a checkpoint that is older than the one remembered, although it was asked for one at least as
- * new. The older one is proved to be the beginning of the newer: the history is consistent, but the answer is out of
- * date. A replica that lags behind answers like this.
+ * Thrown if a server returns a checkpoint that is older than the remembered one, although the client requested one at
+ * least as new. The older checkpoint is proved to be a prefix of the newer, so the history is consistent but the
+ * response is out of date. This can happen with a lagging replica: try again, or use another server.
  */
 public final class StaleCheckpointException extends BlockDbClientException {
     private static final long serialVersionUID = 1L;
@@ -23,12 +23,12 @@ public final class StaleCheckpointException extends BlockDbClientException {
         this.received = received;
     }
 
-    /** The newest trusted checkpoint. */
+    /** Returns the newest checkpoint that the client trusts. */
     public Checkpoint remembered() {
         return remembered;
     }
 
-    /** The older one that was received now. */
+    /** Returns the older checkpoint that the server has just sent. */
     public Checkpoint received() {
         return received;
     }

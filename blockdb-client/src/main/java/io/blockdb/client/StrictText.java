@@ -2,14 +2,14 @@ package io.blockdb.client;
 
 import io.blockdb.base.Utf8;
 
-/** Converts text to UTF-8 and back. Invalid input is an error, not replaced by another character. */
+/** Converts strings to UTF-8 and back. Invalid input causes an exception instead of a replacement character. */
 final class StrictText {
     private StrictText() {}
 
     /**
-     * Encodes text as UTF-8.
+     * Encodes a string as UTF-8.
      *
-     * @throws IllegalArgumentException if it has a lone surrogate, which UTF-8 cannot express
+     * @throws IllegalArgumentException if the string has a lone surrogate, which UTF-8 cannot represent
      */
     static byte[] utf8(String text) {
         byte[] bytes = Utf8.encode(text);
@@ -20,9 +20,10 @@ final class StrictText {
     }
 
     /**
-     * Decodes UTF-8.
+     * Decodes UTF-8 bytes to a string.
      *
-     * @throws IllegalStateException if they are not UTF-8
+     * @param what names the bytes in the exception's message
+     * @throws IllegalStateException if the bytes are not valid UTF-8
      */
     static String text(byte[] utf8, String what) {
         String text = Utf8.decode(utf8);

@@ -3,16 +3,16 @@ package io.blockdb.client;
 /**
  * The properties of a table.
  *
- * @param name its name
- * @param policy what may be done to its keys; never changes
- * @param erasable whether values written now can be erased later
+ * @param name the table's name
+ * @param policy whether keys can be overwritten and deleted. A table's policy never changes
+ * @param erasable whether values written from now on can be erased later
  */
 public record Table(String name, Policy policy, boolean erasable) {
-    /** What may be done to the keys of a table. */
+    /** Determines whether a table's keys can be overwritten and deleted. */
     public enum Policy {
-        /** A key is written once and keeps its value. */
+        /** Each key can be written only once, and cannot be overwritten or deleted. */
         WRITE_ONCE("write-once"),
-        /** A put adds a revision, a delete hides the key; every revision stays in the history. */
+        /** A put adds a revision, and a delete hides the key. Every revision stays in the key's history. */
         VERSIONED("versioned");
 
         private final String text;
@@ -21,7 +21,7 @@ public record Table(String name, Policy policy, boolean erasable) {
             this.text = text;
         }
 
-        /** {@code write-once} or {@code versioned}. */
+        /** Returns {@code write-once} or {@code versioned}. */
         @Override
         public String toString() {
             return text;

@@ -19,14 +19,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes that take effect together or not at all. Its reads see the database as it was at its begin, and its
- * own writes. Its commit succeeds only if nothing that it has read has changed.
+ * An interactive transaction, whose writes commit atomically. Its reads see a snapshot taken when it began, plus its
+ * own writes. Concurrency control is optimistic: the commit succeeds only if nothing that the transaction has read has
+ * changed.
  *
- * <p>The server aborts a transaction that is not ended in time, usually within 30 seconds. If a read or a write gets no
- * answer, the transaction is rolled back, and the call throws an {@link UnreachableException}. After a write has
- * failed, the commit throws the same exception, so that the other writes do not take effect without it.
+ * <p>The server aborts a transaction that does not end in time, by default within 30 seconds. If a read or write gets
+ * no response, the transaction is rolled back, and the call throws an {@link UnreachableException}. Once a write has
+ * failed, {@link #commit} rethrows that write's exception, so that the other writes cannot commit without it.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class Transaction implements AutoCloseable {
     private final ClientCallExecutor runner;
@@ -34,21 +35,31 @@ public final class Transaction implements AutoCloseable {
     private final Function<Commit, CompletableFuture<Commit>> check;
     private boolean open = true;
 
-    /** False if it only reads, and once a commit was sent. Then a failed write changes nothing of its outcome. */
-    private boolean takesWrites = true;
+    /**
+     * Whether a failed write must prevent the commit. False in a read-only transaction, and once a commit has been
+     * sent.
+     */
+    private boolean acceptsWrites = true;
 
-    /** Null unless the commit is verified. */
+    /** Checks the proofs of this transaction's writes after the commit; null unless the transaction is verified. */
     private final @Nullable WriteCheck verified;
 
     private @Nullable ProvedCommit proved;
 
-    /** The last failure after which a new transaction may succeed, or null. */
-    private @Nullable BlockDbClientException setback;
+    /**
+     * The last failure that a retry in a new transaction may overcome, such as a conflict or a lost connection; null if
+     * there was none.
+     */
+    private @Nullable BlockDbClientException retryableFailure;
 
-    /** Why a write has failed, or null. */
+    /** The exception of a failed write, which {@link #commit} rethrows; null if no write has failed. */
     private @Nullable RuntimeException failedWrite;
 
-    /** @param check fails if a commit belongs to another database */
+    /**
+     * Begins an unverified transaction on the server.
+     *
+     * @param check returns a future that fails if the commit's ledger belongs to another database
+     */
     Transaction(
             ClientCallExecutor runner,
             boolean readOnly,
@@ -57,11 +68,11 @@ public final class Transaction implements AutoCloseable {
         this.runner = runner;
         this.calls = runner.call(TxCalls.begin(readOnly, null, onBehalfOf));
         this.check = check;
-        this.takesWrites = !readOnly;
+        this.acceptsWrites = !readOnly;
         this.verified = null;
     }
 
-    /** A transaction whose commit is verified. */
+    /** Begins a transaction on the server whose writes are verified when it commits. */
     Transaction(ClientCallExecutor runner, Author onBehalfOf, WriteCheck verified) {
         String nonce = WriteCheck.newNonce();
         this.runner = runner;
@@ -71,7 +82,10 @@ public final class Transaction implements AutoCloseable {
         WriteCheck.requireFresh(calls.id(), nonce);
     }
 
-    /** Runs work in a transaction and commits it. After a setback it does so again, until the time is over. */
+    /**
+     * Runs a function in a transaction and commits it. After a conflict or a lost connection, retries in a new
+     * transaction with exponential backoff, until the retry time limit is reached.
+     */
     static <T extends @Nullable Object> T repeat(
             ClientCallExecutor runner, Supplier<Transaction> begin, Function<Transaction, T> work) {
         ClientBackoff backoff = runner.transport().retryPolicy();
@@ -87,7 +101,7 @@ public final class Transaction implements AutoCloseable {
                 Optional<Commit> unused = transaction.commit();
                 return result;
             } catch (BlockDbClientException e) {
-                pause = e.equals(transaction.setback) ? backoff.next(null) : null;
+                pause = e.equals(transaction.retryableFailure) ? backoff.next(null) : null;
                 if (pause == null) {
                     throw e;
                 }
@@ -100,13 +114,16 @@ public final class Transaction implements AutoCloseable {
         return done.isCancelled() || (done instanceof CompletableFuture<?> known && known.isCompletedExceptionally());
     }
 
-    /** Its id, with which {@link BlockDbClient#bundle} proves it after the commit. */
+    /**
+     * Returns the transaction's id. After the commit, pass it to {@link BlockDbClient#bundle} to prove the transaction.
+     */
     public String id() {
         return calls.id();
     }
 
     /**
-     * The newest value of a key; empty if it is absent. The sequence is -1 if this transaction has written it.
+     * Returns a key's value as this transaction sees it, or empty if the key is absent. The row's sequence number is -1
+     * if this transaction has written the key.
      *
      * @throws RefusedException if the value was erased, or the transaction has been aborted
      */
@@ -114,7 +131,10 @@ public final class Transaction implements AutoCloseable {
         return get(key, false);
     }
 
-    /** Like {@link #get}, but locks the key until the end, and reads its present value. Other writers wait. */
+    /**
+     * Locks a key until the transaction ends, and returns its current value, like SQL's {@code SELECT ... FOR UPDATE}.
+     * Other writers of the key wait for the lock. Otherwise like {@link #get}.
+     */
     public Optional<Row> getForUpdate(Key key) {
         return get(key, true);
     }
@@ -126,9 +146,11 @@ public final class Transaction implements AutoCloseable {
     }
 
     /**
-     * The keys of a range, in pages of 100. The commit depends on the pages that were fetched.
+     * Returns the keys of a range and their values, as this transaction sees them. Rows are fetched lazily in pages of
+     * 100, whatever the scan's page size. The commit fails if another writer changes the part of the range that was
+     * fetched.
      *
-     * @throws IllegalArgumentException if the scan is reversed, or asks for an earlier state
+     * @throws IllegalArgumentException if the scan is reversed, or has its own point in time
      */
     public Iterable<Row> scan(Scan scan) {
         if (scan.reverse() || scan.moment() != null) {
@@ -139,22 +161,25 @@ public final class Transaction implements AutoCloseable {
                 call(calls.scan(table, scan.range(), EntryDetail.VALUE, cursor).map(ResultConverter::rows)));
     }
 
-    /** Puts a key at the commit. */
+    /** Writes a value under a key. Other readers see it only after the commit. */
     public void put(Key key, byte[] value) {
         write(() -> new Batch().put(key, value));
     }
 
-    /** Like {@link #put(Key, byte[])}; the value is the text in UTF-8. */
+    /** Writes a string, encoded as UTF-8, under a key. Other readers see it only after the commit. */
     public void put(Key key, String value) {
         write(() -> new Batch().put(key, value));
     }
 
-    /** Like {@link #put(Key, byte[])}, with a lifetime as in {@link Batch#put(Key, byte[], Duration)}. */
+    /**
+     * Writes a value that expires, with a time to live as in {@link Batch#put(Key, byte[], Duration)}. Other readers
+     * see it only after the commit.
+     */
     public void put(Key key, byte[] value, Duration timeToLive) {
         write(() -> new Batch().put(key, value, timeToLive));
     }
 
-    /** Deletes a key of a versioned table at the commit. */
+    /** Deletes a key of a versioned table. Other readers see the delete only after the commit. */
     public void delete(Key key) {
         write(() -> new Batch().delete(key));
     }
@@ -168,7 +193,7 @@ public final class Transaction implements AutoCloseable {
                 verified.sent(write);
             }
         } catch (RuntimeException e) {
-            failedWrite = takesWrites ? e : null;
+            failedWrite = acceptsWrites ? e : null;
             throw e;
         }
     }
@@ -178,32 +203,35 @@ public final class Transaction implements AutoCloseable {
         try {
             return runner.call(call);
         } catch (RefusedException e) {
-            throw noted(e);
+            throw recordIfConflict(e);
         } catch (UnreachableException | OutcomeUnknownException e) {
             open = false;
             if (!runner.isClosed()) {
                 CompletableFuture<?> unused = runner.start(operation -> operation.send(calls.rollback()));
             }
             Throwable cause = e instanceof UnreachableException ? e : Objects.requireNonNull(e.getCause());
-            setback = new UnreachableException(cause.getMessage() + "; the transaction has written nothing", e);
-            throw setback;
+            retryableFailure =
+                    new UnreachableException(cause.getMessage() + "; the transaction has written nothing", e);
+            throw retryableFailure;
         }
     }
 
-    private RefusedException noted(RefusedException refusal) {
-        if (refusal.isTransactionConflict()) {
-            setback = refusal;
+    private RefusedException recordIfConflict(RefusedException rejection) {
+        if (rejection.isTransactionConflict()) {
+            retryableFailure = rejection;
         }
-        return refusal;
+        return rejection;
     }
 
     /**
-     * Commits, and returns when that is durable. If the answer is lost, the client asks how the transaction has ended.
+     * Commits the transaction, and waits until the commit is durable. If the response is lost, the client queries the
+     * server for the outcome.
      *
-     * @return the entry of {@code _tx} that records the commit; empty if the transaction has written nothing
-     * @throws RefusedException if nothing was written; see {@link RefusedException#isTransactionConflict}
-     * @throws OutcomeUnknownException if no server says how it has ended, or if a verified commit is not proved.
-     *     Call this method again to ask again
+     * @return the position of the entry in {@code _tx} that records the commit; empty if the transaction wrote nothing
+     * @throws RefusedException if the commit is rejected, so that nothing was written.
+     *     {@link RefusedException#isTransactionConflict} tells you whether a retry may succeed
+     * @throws OutcomeUnknownException if no server reports the outcome, or if a verified commit is not proved. Call
+     *     this method again to find out the outcome
      */
     public Optional<Commit> commit() {
         if (failedWrite != null) {
@@ -211,7 +239,7 @@ public final class Transaction implements AutoCloseable {
             throw failedWrite;
         }
         checkOpen();
-        takesWrites = false;
+        acceptsWrites = false;
         try {
             Optional<Commit> commit = runner.await(operation -> calls.commit(operation, ResultConverter::commit)
                     .thenCompose(written -> written.isEmpty()
@@ -223,15 +251,15 @@ public final class Transaction implements AutoCloseable {
             open = false;
             return commit;
         } catch (RefusedException e) {
-            throw noted(e);
+            throw recordIfConflict(e);
         }
     }
 
     /**
-     * The proved places of the writes, after the commit of a transaction of {@link VerifiedCalls#begin}. Empty if it
-     * has sent no write.
+     * Returns the proved positions of the writes, after a transaction from {@link VerifiedCalls#begin} has committed.
+     * Returns empty if the transaction sent no write, or was rolled back.
      *
-     * @throws IllegalStateException if it is not verified, or still open
+     * @throws IllegalStateException if the transaction is not verified, or is still open
      */
     public Optional<ProvedCommit> proved() {
         if (verified == null || open) {
@@ -241,9 +269,9 @@ public final class Transaction implements AutoCloseable {
     }
 
     /**
-     * Ends the transaction without writing. Does nothing if it has ended.
+     * Rolls the transaction back. Does nothing if it has already ended.
      *
-     * @throws RefusedException if a commit whose answer was lost has succeeded
+     * @throws RefusedException if an earlier commit, whose response was lost, has in fact succeeded
      */
     public void rollback() {
         if (open) {
@@ -252,7 +280,10 @@ public final class Transaction implements AutoCloseable {
         }
     }
 
-    /** Like {@link #rollback}, but it does not fail, because the server aborts the transaction in any case. */
+    /**
+     * Rolls the transaction back unless it has already ended. Unlike {@link #rollback}, this ignores a failed request,
+     * because the server aborts an open transaction after its timeout anyway.
+     */
     @Override
     public void close() {
         try {
@@ -260,7 +291,7 @@ public final class Transaction implements AutoCloseable {
                 rollback();
             }
         } catch (BlockDbClientException unanswered) {
-            // The transaction's timeout frees its locks.
+            // The server releases the transaction's locks when it times out.
         }
     }
 

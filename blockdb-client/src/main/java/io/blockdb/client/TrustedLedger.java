@@ -21,37 +21,50 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this program trusts about a ledger: the keys whose signatures count, and the newest trusted checkpoint. Every
- * signed checkpoint is checked here, and must continue the history seen before (LEDGER.md, section Receipt, "Two
- * checkpoints of one ledger"). {@link BlockDbClient} uses it for each ledger. The class is public for programs that
- * reach a ledger in another way.
+ * A client's trusted state for one ledger: the accepted public keys, and the newest checked checkpoint, called the
+ * <i>remembered</i> one. Every signed checkpoint is checked here, and must be consistent with the history seen before
+ * (LEDGER.md, section Receipt, "Two checkpoints of one ledger"). {@link BlockDbClient} uses one instance for each
+ * ledger. The class is public for programs that access a ledger in another way.
  *
- * <p>Threading: any thread; {@link CheckpointStore#replace} resolves races.
+ * <p>Thread-safe. Concurrent updates are resolved by the compare-and-swap of {@link CheckpointStore#replace}.
  */
 public final class TrustedLedger {
-    /** Refusals that say nothing about the ledger. */
-    private static final Set<Integer> AT_THE_DOOR = Set.of(401, 403, 408, 429);
+    /**
+     * The HTTP statuses for failed authentication or authorisation, timeouts and rate limits, which say nothing about
+     * the ledger.
+     */
+    private static final Set<Integer> ADMISSION_STATUSES = Set.of(401, 403, 408, 429);
 
     private final CheckpointVerifier keys;
     private final CheckpointStore store;
     private final Source source;
     private final KnownPrefixes prefixes;
 
-    /** Supplies checkpoints and the proofs between them. */
+    /**
+     * Fetches a ledger's checkpoints, and the consistency proofs between them. The results need not be trustworthy,
+     * because they are checked.
+     */
     public interface Source {
-        /** The newest checkpoint. It covers at least this number of blocks, if there is one that does. */
+        /**
+         * Returns the newest checkpoint. If the ledger has at least {@code atLeast} blocks, the checkpoint should cover
+         * them.
+         */
         Checkpoint checkpoint(long atLeast);
 
-        /** The proof from one size to another; null if there is none. */
+        /**
+         * Returns the consistency proof from the ledger's first {@code from} blocks to its first {@code to} blocks, or
+         * null if there is none.
+         */
         @Nullable
         GrowthProof growth(long from, long to);
     }
 
     /**
-     * Creates the view of a ledger that is identified by its keys.
+     * Creates the trusted state of the ledger to which the keys belong.
      *
-     * @param keys the keys whose signatures count
-     * @param store keeps the newest checkpoint that was trusted
+     * @param keys the public keys whose signatures are accepted
+     * @param store stores the remembered checkpoint
+     * @param source fetches checkpoints and consistency proofs
      */
     public TrustedLedger(CheckpointVerifier keys, CheckpointStore store, Source source) {
         this(keys, store, source, new KnownPrefixes());
@@ -65,7 +78,8 @@ public final class TrustedLedger {
     }
 
     /**
-     * The same view, which shares its consistency proofs with other views of the ledger.
+     * Returns a copy that uses the given cache of consistency proofs, so that it shares them with other instances for
+     * the same ledger.
      *
      * @hidden
      */
@@ -74,12 +88,16 @@ public final class TrustedLedger {
         return new TrustedLedger(keys, store, source, shared);
     }
 
-    /** The ledger to which the keys belong. */
+    /** Returns the origin, or identity, of the ledger to which the keys belong. */
     public Origin origin() {
         return keys.origin();
     }
 
-    /** The newest trusted checkpoint; null if there was none yet. */
+    /**
+     * Returns the remembered checkpoint, or null if none has been stored yet.
+     *
+     * @throws UncheckedIOException if the store cannot be read
+     */
     public @Nullable Checkpoint remembered() {
         return load(store);
     }
@@ -93,18 +111,20 @@ public final class TrustedLedger {
     }
 
     /**
-     * Gets the newest checkpoint of the source, checks that it continues the remembered one, and remembers it in its
-     * place.
+     * Fetches the source's newest checkpoint, checks that it extends the remembered one, remembers it instead, and
+     * returns it.
      *
-     * @throws StaleCheckpointException if the source has none as new as the remembered one
-     * @throws LedgerConflictException if it does not continue the remembered one
+     * @throws UnprovedException if the checkpoint's signatures are invalid or too few
+     * @throws StaleCheckpointException if the source has no checkpoint as new as the remembered one
+     * @throws LedgerConflictException if the checkpoint does not extend the remembered one
      */
     public Checkpoint newest() {
         return newest(0);
     }
 
     /**
-     * Like {@link #newest()}. It covers at least this number of blocks, unless the source says that there are fewer.
+     * Fetches, checks and remembers the newest checkpoint like {@link #newest()}. The result covers at least the given
+     * number of blocks, unless the source reports that the ledger has fewer.
      *
      * @hidden
      */
@@ -116,10 +136,10 @@ public final class TrustedLedger {
         try {
             received = source.checkpoint(atLeast);
         } catch (RefusedException e) {
-            if (atLeast == 0 || e.status() >= 500 || AT_THE_DOOR.contains(e.status())) {
+            if (atLeast == 0 || e.status() >= 500 || ADMISSION_STATUSES.contains(e.status())) {
                 throw e;
             }
-            // The server says that it has no checkpoint this new. Its newest one is the evidence for that.
+            // The server reports that it has no checkpoint this new. Fetch its newest one as signed evidence of that.
             received = source.checkpoint(0);
         }
         trust(received, remembered);
@@ -127,12 +147,13 @@ public final class TrustedLedger {
     }
 
     /**
-     * Checks a receipt, and that its checkpoint continues the remembered one.
+     * Checks a receipt, and that its checkpoint is consistent with the remembered one. If the receipt's checkpoint is
+     * newer, remembers it instead.
      *
-     * @param before the checkpoint that was remembered when the receipt was requested
+     * @param before the result of {@link #remembered} just before the receipt was requested
      * @throws UnprovedException if the receipt is invalid
-     * @throws StaleCheckpointException if its checkpoint is older than {@code before}
-     * @throws LedgerConflictException if its checkpoint does not continue the remembered one
+     * @throws StaleCheckpointException if the receipt's checkpoint is older than {@code before}
+     * @throws LedgerConflictException if the receipt's checkpoint is inconsistent with the remembered one
      */
     public ProvedReceipt check(Receipt receipt, @Nullable Checkpoint before) {
         ProvedEntry entry = verify(receipt);
@@ -141,7 +162,8 @@ public final class TrustedLedger {
     }
 
     /**
-     * Checks a receipt by itself, and remembers nothing.
+     * Checks a receipt's signatures and Merkle paths, and returns its entry. Does not require consistency with the
+     * remembered checkpoint, and stores nothing.
      *
      * @hidden
      */
@@ -157,10 +179,11 @@ public final class TrustedLedger {
     }
 
     /**
-     * Remembers a checkpoint if it continues the remembered one. An older one is accepted only if another call brought
-     * the newer one after this one was requested: then the server did not answer with an outdated state. Throws in all
-     * other cases.
+     * Checks a checkpoint's signatures and its consistency with the remembered one, and remembers it if it is newer. An
+     * older checkpoint is accepted only if it is at least as new as {@code before}: a concurrent call then advanced the
+     * remembered one, so the response was not stale. Throws in all other cases.
      *
+     * @param before the checkpoint that was remembered when {@code received} was requested; null if there was none
      * @hidden
      */
     @Internal
@@ -177,11 +200,11 @@ public final class TrustedLedger {
         if (remembered != null && remembered.treeSize() == received.treeSize()) {
             checkRoots(remembered, received);
         } else {
-            prefixes.inTurn(() -> join(received, before));
+            prefixes.inTurn(() -> checkAndRemember(received, before));
         }
     }
 
-    private void join(Checkpoint received, @Nullable Checkpoint before) {
+    private void checkAndRemember(Checkpoint received, @Nullable Checkpoint before) {
         Checkpoint remembered;
         do {
             remembered = remembered();
@@ -190,7 +213,7 @@ public final class TrustedLedger {
                     checkRoots(remembered, received);
                     return;
                 }
-                checkGrowth(remembered, received);
+                checkConsistency(remembered, received);
                 if (before != null && before.treeSize() > received.treeSize()) {
                     throw new StaleCheckpointException(remembered, received);
                 }
@@ -198,10 +221,10 @@ public final class TrustedLedger {
                     return;
                 }
             }
-        } while (!replaced(remembered, received));
+        } while (!tryReplace(remembered, received));
     }
 
-    private boolean replaced(@Nullable Checkpoint remembered, Checkpoint next) {
+    private boolean tryReplace(@Nullable Checkpoint remembered, Checkpoint next) {
         try {
             return store.replace(remembered, next);
         } catch (IOException e) {
@@ -213,7 +236,8 @@ public final class TrustedLedger {
         try {
             keys.verify(received);
         } catch (ProofException e) {
-            // A note with one valid and one invalid signature is rejected, but the valid one may still convict its key.
+            // One invalid signature makes a note invalid, but a valid one beside it may still prove that its key signed
+            // two histories.
             Checkpoint remembered = remembered();
             List<VerifierKey> convicted = remembered == null ? List.of() : keys.convicted(remembered, received);
             if (remembered != null && !convicted.isEmpty()) {
@@ -229,7 +253,7 @@ public final class TrustedLedger {
         }
     }
 
-    private void checkGrowth(Checkpoint remembered, Checkpoint received) {
+    private void checkConsistency(Checkpoint remembered, Checkpoint received) {
         boolean grew = remembered.treeSize() < received.treeSize();
         Checkpoint older = grew ? remembered : received;
         Checkpoint newer = grew ? received : remembered;
@@ -244,7 +268,7 @@ public final class TrustedLedger {
         } catch (MalformedAnswerException e) {
             throw conflict(LedgerConflictException.Kind.NO_PROOF, remembered, received, null, e);
         } catch (RefusedException e) {
-            if (e.status() >= 500 || AT_THE_DOOR.contains(e.status())) {
+            if (e.status() >= 500 || ADMISSION_STATUSES.contains(e.status())) {
                 throw e;
             }
             throw conflict(LedgerConflictException.Kind.NO_PROOF, remembered, received, null, e);

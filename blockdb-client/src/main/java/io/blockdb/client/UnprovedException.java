@@ -5,9 +5,9 @@ import io.blockdb.proof.ProvedRevision;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server's proof is invalid, or proves something other than what was requested. {@link #evidence} returns the proof;
- * keep it. An invalid receipt may be forged, damaged in transit, or signed with a key that this client does not have;
- * the message says which check failed.
+ * Thrown if a server's proof is invalid, or proves something other than what was requested. Keep the proof, which
+ * {@link #evidence} returns. An invalid receipt may be forged, corrupted in transit, or signed with a key that this
+ * client does not have. The message says which check failed.
  */
 public final class UnprovedException extends BlockDbClientException {
     private static final long serialVersionUID = 1L;
@@ -27,7 +27,7 @@ public final class UnprovedException extends BlockDbClientException {
     }
 
     /**
-     * The failure of a check.
+     * Creates the exception for a proof that has failed a check.
      *
      * @hidden
      */
@@ -37,7 +37,7 @@ public final class UnprovedException extends BlockDbClientException {
     }
 
     /**
-     * The failure for an entry that is proved without its value.
+     * Creates the exception for an entry that is proved, but whose value is erased or withheld.
      *
      * @hidden
      */
@@ -49,12 +49,18 @@ public final class UnprovedException extends BlockDbClientException {
         return new UnprovedException(message, evidence, null, state);
     }
 
-    /** {@code ERASED} or {@code WITHHELD} if only the value is missing; otherwise null. */
+    /**
+     * Returns {@code ERASED} or {@code WITHHELD} if the entry is proved and only its value is missing. Returns null for
+     * any other failure.
+     */
     public ProvedRevision.@Nullable State state() {
         return state;
     }
 
-    /** The receipt (JSON) or the checkpoint (a signed note) as it was received; empty if the answer had neither. */
+    /**
+     * Returns the proof as it was received, such as a receipt in JSON or a checkpoint's signed note. Empty if the
+     * response had no proof.
+     */
     public String evidence() {
         return evidence;
     }

@@ -7,49 +7,79 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What a verified or proved call rests on, and what it leaves open.
+ * Describes the guarantee of a verified or proved call: the keys and blocks that its result is based on, and what
+ * remains unproved.
  *
- * @param keys the trusted keys that have signed the evidence
- * @param heights for each ledger that was used, in the order of the shards, the newest block that the result is about
- * @param unproved what the evidence does not show
+ * @param keys the trusted public keys that signed the proofs
+ * @param heights the height of the newest block that the result covers, for each ledger that was used, in shard order
+ * @param unproved what the proofs do not establish
  */
 public record Verdict(List<VerifierKey> keys, Map<LedgerId, Long> heights, Set<Caveat> unproved) {
-    /** Something that the evidence does not show. */
+    /** A property of a result that its proofs do not establish. */
     public enum Caveat {
-        /** A receipt shows a real revision, and the server says that it is the newest. */
+        /** A receipt proves that the revision exists, but only the server asserts that it is the key's newest. */
         NEWEST("Not proved: that a key has no newer entry."),
-        /** The server says that the key is absent. */
+        /** The server asserts without proof that the key is absent. */
         ABSENCE("Not proved: that the key is absent. That is the server's word."),
-        /** Each row is real, and the server says that these are all. */
+        /** Each listed row is proved, but only the server asserts that the list is complete. */
         COMPLETENESS("Not proved: that nothing is missing from the list."),
-        /** The result is about the blocks up to {@link Verdict#heights}. */
+        /** The result covers only the blocks up to {@link Verdict#heights}. Later blocks may have changed it. */
         LATER_BLOCKS("Not proved: what later blocks have."),
-        /** A proof of state rests on a root that the signers vouch for. */
+        /**
+         * A state proof relies on a table root that the signers assert. Only verifying the ledger shows that this root
+         * matches the entries.
+         */
         ROOT("Not proved: that the signers' root is true, which 'verify' checks."),
-        /** The caller did not get the headers that tie the time to the height. */
+        /**
+         * The server chose the block for the requested timestamp, and the caller did not receive the block headers that
+         * would prove that choice.
+         */
         TIME("The time is unproved: the server has chosen the block."),
-        /** The block of the time is the newest that the server has shown. */
+        /**
+         * The block for the requested timestamp is the newest that the server has shown, so nothing proves that no
+         * further block precedes that time.
+         */
         LAST_BLOCK("No later block was shown."),
-        /** A cut of shards may begin a little before its time. */
+        /**
+         * A cross-shard snapshot may omit a shard's blocks from the last two seconds before the requested timestamp.
+         */
         SHARD_TIME("A shard may lack the blocks of the last two seconds before that time."),
-        /** No signature covers a cut of shards. */
+        /**
+         * No signature covers a cross-shard snapshot as a whole, so only the server asserts that it splits no
+         * transaction.
+         */
         WHOLE_TRANSACTIONS(
                 "Each shard answers after its own block. That every transaction is whole is the server's" + " word."),
-        /** A row has no value, and no receipt shows an erasure. */
+        /** The server withheld a row's value, and no receipt shows that the value was erased. */
         WITHHELD_VALUES("Not proved: the values that are withheld."),
-        /** The ledger records writes, and not what they depended on. */
+        /** The ledger records only writes, so the reads and conditions that a write depended on are not proved. */
         CONDITIONS("Not proved: what was read before the write, and its conditions."),
-        /** A proof of state shows what was written, and the server says what was erased. */
+        /** A state proof shows what was written, but only the server asserts that no further values were erased. */
         ERASURES("Not proved: that no further value was erased."),
-        /** A moment was given as a height, and its time decides what had expired. */
+        /**
+         * Expiry depends on the time of the block at which the state was read, and that time is not proved, because the
+         * block was given by its height.
+         */
         EXPIRY("Not proved: the time of the block, which decides what had expired."),
-        /** A field of the conditions was missing or of another type in some values, or the server does not say so. */
+        /**
+         * The query's conditions could not be evaluated for some values, because a field was missing or had another
+         * type, or the server does not report whether that happened.
+         */
         GAPS("Not proved: what the conditions would say about the values that they could not compare."),
-        /** A transaction has put and then deleted a key, which has no entry, and no proof of state shows it absent. */
+        /**
+         * A transaction put and then deleted a key, which left no entry, and no state proof shows that the key was
+         * absent.
+         */
         DELETES("Not proved: a delete that has no entry. That its key was absent is the server's word."),
-        /** The server does not show the entry before a batch, as it may not to a caller who cannot read that. */
+        /**
+         * The server did not show the entry that precedes the batch, which it must hide from a caller without
+         * permission to read it. The batch could therefore contain additional writes.
+         */
         OTHER_WRITES("Not proved: that the batch has no other writes."),
-        /** A proved diff was asked for a name. It has passed over changes of a principal, whose name no receipt has. */
+        /**
+         * A proved diff was filtered by an author's name, and skipped changes of other principals. Receipts contain
+         * only principals' ids, so nothing proves that none of them has that name.
+         */
         AUTHOR("Not proved: that no principal has this name. Give the principal's id, or /NAME for an end user.");
 
         private final String sentence;
@@ -58,7 +88,7 @@ public record Verdict(List<VerifierKey> keys, Map<LedgerId, Long> heights, Set<C
             this.sentence = sentence;
         }
 
-        /** The caveat as a sentence for people. */
+        /** Returns a sentence that explains this caveat to a user. */
         public String sentence() {
             return sentence;
         }

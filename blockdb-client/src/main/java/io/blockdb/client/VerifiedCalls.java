@@ -16,18 +16,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes and reads whose results come from evidence alone. They work in every table. A read shows real revisions;
- * {@link ProvedReads} also show that nothing is missing. Each result has a {@link Verdict}.
+ * Reads and writes whose results are derived only from receipts that the client has checked, obtained from
+ * {@link BlockDbClient#verified}. They work in every table. A verified read proves that the returned revisions are in
+ * the ledger, but unlike {@link ProvedReads}, not that they are the newest or complete. Each result has a
+ * {@link Verdict}.
  *
- * <p>A write compares the evidence with what was sent, and needs only the right to write. If the server refuses it, the
- * {@link RefusedException} is the server's word. If anything fails after the server has confirmed it, the call throws
- * an {@link OutcomeUnknownException}, whose cause says why. Then repeat it only with that exception's idempotency key.
+ * <p>A write compares the proofs with what was sent, and needs only write permission. A {@link RefusedException} for a
+ * write is the server's unproved assertion. If anything fails after the server has acknowledged the write, the call
+ * throws an {@link OutcomeUnknownException} whose cause describes the failure. Resend such a write only with that
+ * exception's idempotency key.
  *
  * <p>A read throws an {@link UnprovedException}, a {@link StaleCheckpointException} or a
- * {@link LedgerConflictException} if the evidence does not answer it. A moment that the server lacks gives a
+ * {@link LedgerConflictException} if its proofs fail a check. A point in time that the server lacks causes a
  * {@link RefusedException} ({@link RefusedException#isMissingMoment}).
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 public final class VerifiedCalls {
     private final ClientCallExecutor runner;
@@ -49,37 +52,49 @@ public final class VerifiedCalls {
         this.clock = clock;
     }
 
-    /** Puts a key, and returns when it is proved to be in the ledger. */
+    /** Writes a value under a key, and waits until the entry is proved to be in the ledger. */
     public ProvedCommit put(Key key, byte[] value) {
         return write(new Batch().put(key, value), false);
     }
 
-    /** Like {@link #put(Key, byte[])}; the value is the text in UTF-8. */
+    /** Writes a string, encoded as UTF-8, under a key. Otherwise like {@link #put(Key, byte[])}. */
     public ProvedCommit put(Key key, String value) {
         return put(key, StrictText.utf8(value));
     }
 
-    /** Like {@link #put(Key, byte[])}, for the end user of {@link Author#onBehalfOf}. */
+    /**
+     * Writes a value like {@link #put(Key, byte[])}, and records an end user in the entry.
+     *
+     * @param onBehalfOf the end user, from {@link Author#onBehalfOf}
+     */
     public ProvedCommit put(Key key, byte[] value, Author onBehalfOf) {
         return write(new Batch().put(key, value).by(onBehalfOf), false);
     }
 
-    /** Like {@link #put(Key, String)}, for the end user of {@link Author#onBehalfOf}. */
+    /**
+     * Writes a string like {@link #put(Key, String)}, and records an end user in the entry.
+     *
+     * @param onBehalfOf the end user, from {@link Author#onBehalfOf}
+     */
     public ProvedCommit put(Key key, String value, Author onBehalfOf) {
         return put(key, StrictText.utf8(value), onBehalfOf);
     }
 
-    /** Deletes a key of a versioned table, and returns when that is proved to be in the ledger. */
+    /** Deletes a key of a versioned table, and waits until the delete is proved to be in the ledger. */
     public ProvedCommit delete(Key key) {
         return write(new Batch().delete(key), false);
     }
 
-    /** Like {@link #delete(Key)}, for the end user of {@link Author#onBehalfOf}. */
+    /**
+     * Deletes a key like {@link #delete(Key)}, and records an end user in the entry.
+     *
+     * @param onBehalfOf the end user, from {@link Author#onBehalfOf}
+     */
     public ProvedCommit delete(Key key, Author onBehalfOf) {
         return write(new Batch().delete(key).by(onBehalfOf), false);
     }
 
-    /** Writes all of a batch or nothing, and returns when it is proved to be in the ledger as a whole. */
+    /** Commits a batch atomically, and waits until the whole batch is proved to be in the ledger. */
     public ProvedCommit write(Batch batch) {
         return write(batch, true);
     }
@@ -94,28 +109,38 @@ public final class VerifiedCalls {
     }
 
     /**
-     * Begins a transaction whose {@link Transaction#commit} returns only when its writes are proved. {@link
-     * Transaction#proved} then has their places. Its reads are not proved.
+     * Begins a transaction whose {@link Transaction#commit} returns only once its writes are proved to be in the
+     * ledger. {@link Transaction#proved} then returns their positions. The transaction's reads are not proved.
      */
     public Transaction begin() {
         return begin(Author.NONE);
     }
 
-    /** Like {@link #begin()}, for the end user of {@link Author#onBehalfOf}. */
+    /**
+     * Begins a verified transaction like {@link #begin()}, and records an end user in the entries that it writes.
+     *
+     * @param onBehalfOf the end user, from {@link Author#onBehalfOf}
+     */
     public Transaction begin(Author onBehalfOf) {
         return new Transaction(runner, onBehalfOf, new WriteCheck(trusted, onBehalfOf));
     }
 
     /**
-     * Like {@link BlockDbClient#transact}, in a transaction of {@link #begin}.
+     * Runs a function in a verified transaction (see {@link #begin()}), and commits it. Retries after a conflict or a
+     * lost connection, as {@link BlockDbClient#transact} does.
      *
-     * @return empty if the work has sent no write
+     * @return the proved positions of the writes; empty if the function sent no write
      */
     public Optional<ProvedCommit> transact(Consumer<Transaction> work) {
         return transact(Author.NONE, work);
     }
 
-    /** Like {@link #transact(Consumer)}, for the end user of {@link Author#onBehalfOf}. */
+    /**
+     * Runs a function in a verified transaction like {@link #transact(Consumer)}, and records an end user in the
+     * entries that it writes.
+     *
+     * @param onBehalfOf the end user, from {@link Author#onBehalfOf}
+     */
     public Optional<ProvedCommit> transact(Author onBehalfOf, Consumer<Transaction> work) {
         return Transaction.repeat(runner, () -> begin(onBehalfOf), transaction -> {
                     work.accept(transaction);
@@ -125,43 +150,58 @@ public final class VerifiedCalls {
     }
 
     /**
-     * A real revision of a key, which the server says is the newest. An erased value gives a row that says so.
+     * Reads a key, and checks the receipt of the returned revision. Only the server asserts that the revision is the
+     * newest, or that the key is absent. If the value was erased, the row's state says so.
      *
-     * @throws UnprovedException also if the value is withheld
+     * @throws UnprovedException if the receipt is invalid, or the server withholds the value
      */
     public Answer get(Key key) {
         return get(key, AsOf.NOW);
     }
 
-    /** Like {@link #get(Key)}, from no block after a moment. */
+    /**
+     * Reads a key like {@link #get(Key)}, as of a point in time. The revision is checked not to come from a later
+     * block.
+     */
     public Answer get(Key key, AsOf asOf) {
         return read(StateQuestion.key(key.tableName(), key.bytes()), asOf);
     }
 
-    /** Real revisions of a key, the oldest first, including deletions and expired revisions. */
+    /**
+     * Lists a key's revisions, oldest first, including deletions and expired revisions, and checks the receipt of each.
+     * The list is not proved to be complete.
+     */
     public Answer history(Key key) {
         return history(key, AsOf.NOW);
     }
 
-    /** Like {@link #history(Key)}, up to a moment. */
+    /** Lists a key's revisions like {@link #history(Key)}, up to a point in time. */
     public Answer history(Key key, AsOf asOf) {
         return read(StateQuestion.history(key.tableName(), key.bytes()), asOf);
     }
 
-    /** Real rows whose keys begin with a text, in the order of the keys. Each costs one request. */
+    /**
+     * Lists the records whose keys begin with a prefix, in key order, and checks the receipt of each. The list is not
+     * proved to be complete. Receipts are fetched a page at a time, but an erasable value needs a request of its own,
+     * as does each row from a server of release 0.5.0 or older.
+     */
     public Answer scan(String table, String prefix) {
         return scan(table, prefix, AsOf.NOW);
     }
 
-    /** Like {@link #scan(String, String)}, from no block after a moment. */
+    /**
+     * Lists records like {@link #scan(String, String)}, as of a point in time. Each revision is checked not to come
+     * from a later block.
+     */
     public Answer scan(String table, String prefix, AsOf asOf) {
         return read(StateQuestion.prefix(TableName.of(table), StrictText.utf8(prefix)), asOf);
     }
 
     /**
-     * The answer to any question, such as a range.
+     * Runs any state query, such as a key range, and checks the receipt of each row.
      *
-     * @throws IllegalArgumentException if the question names blocks or a page, or the heights do not fit the shards
+     * @throws IllegalArgumentException if the query has its own block count or a cursor, or if the number of heights
+     *     does not match the shards
      */
     public Answer read(StateQuestion question, AsOf asOf) {
         return warnings.of(new ReceiptRead(trusted, question, asOf, clock.instant()), question, asOf)
@@ -169,11 +209,14 @@ public final class VerifiedCalls {
     }
 
     /**
-     * Real changes between two moments, in the order of their keys. Each revision costs one request.
+     * Lists the changes between two points in time, in key order, and returns the verdict. Each change is checked
+     * against receipts, at one request per revision, but the list is not proved to be complete.
      *
-     * @param from null for before the first entry
-     * @param query its author must be as the ledger has it, because no name is proved
-     * @param changes takes each record once it is checked
+     * @param from the start of the period; null for before the first entry
+     * @param to the end of the period
+     * @param query the table and filters. Give an author as the ledger records it, because the names of principals are
+     *     not proved
+     * @param changes receives each changed record once it has been checked
      */
     public Verdict diff(@Nullable AsOf from, AsOf to, DiffQuery query, Consumer<RecordChange> changes) {
         Verdict verdict = new DiffRead(trusted, from, to, query, clock.instant()).verified(changes);

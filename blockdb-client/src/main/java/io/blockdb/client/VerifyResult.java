@@ -4,15 +4,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The result of a verification that the server ran on its ledger. It is not proved. Clients that do not trust the
- * server should keep receipts and checkpoints, and check those.
+ * The result of a verification that the server ran on its own ledger. The result is not proved, so a client that does
+ * not trust the server should keep and check receipts and checkpoints instead.
  *
- * @param valid whether no damage was found
- * @param blocksVerified number of blocks
- * @param entriesVerified number of entries
- * @param milliseconds how long it took
- * @param failures the damage, each with fields such as {@code file}, {@code offset}, {@code height}, {@code key},
- *     {@code reason}
+ * @param valid whether the verification found no corruption
+ * @param blocksVerified the number of blocks that were verified
+ * @param entriesVerified the number of entries that were verified
+ * @param milliseconds how long the verification took
+ * @param failures the problems found, each with fields such as {@code file}, {@code offset}, {@code height},
+ *     {@code key} and {@code reason}
  */
 public record VerifyResult(
         boolean valid,
@@ -20,7 +20,7 @@ public record VerifyResult(
         long entriesVerified,
         long milliseconds,
         List<Map<String, Object>> failures) {
-    /** Copies the list. */
+    /** Creates a result with an immutable copy of the failures. */
     public VerifyResult {
         failures = List.copyOf(failures);
     }

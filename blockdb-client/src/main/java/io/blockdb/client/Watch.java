@@ -17,22 +17,24 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers the entries of the ledger as they are written, from any sequence number on, in order and each once. A lost
- * connection is replaced, with another server if there are several, and resumes after the last delivered entry, without
- * gaps or duplicates. While the program does not ask for the next entry, little is read, and the server may close the
- * connection. The next call then reconnects in the same way. With shards, each ledger keeps its own order.
+ * A change stream, which delivers a table's entries as they are written, in order and each once. It can start at any
+ * past sequence number. With shards, entries are ordered only within each ledger.
+ *
+ * <p>After a lost connection, the watch reconnects, to another server if there are several, and resumes after the last
+ * delivered entry without gaps or duplicates. While you do not call {@link #next} or {@link #poll}, it buffers only a
+ * limited amount, and the server may close the connection. Your next call then reconnects in the same way.
  *
  * <pre>{@code
  * try (Watch watch = client.watch(WatchRequest.of("orders").from(0))) {
  *     while (true) {
  *         Change change = watch.next();
  *         ...
- *         remember(change.eventId());     // WatchRequest.of("orders").after(...) goes on from here, in another process too
+ *         save(change.eventId()); // WatchRequest.of("orders").after(...) resumes here, even in another process
  *     }
  * }
  * }</pre>
  *
- * <p>Threading: one thread at a time; {@link #close} from any.
+ * <p>Not thread-safe, except that any thread may call {@link #close}.
  */
 public final class Watch implements AutoCloseable {
     private static final Duration FOR_EVER = Duration.ofDays(365_000);
@@ -42,24 +44,27 @@ public final class Watch implements AutoCloseable {
     private final WatchRequest request;
     private final ClientBackoff backoff;
     private final Consumer<Watch> whenClosed;
-    /** The last delivered sequence number, by {@link Change#ledgerId}. */
+    /** The last delivered sequence number of each ledger, by {@link Change#ledgerId}. Used to drop duplicates. */
     private final Map<@Nullable String, Long> lastSequences = new HashMap<>();
 
     private @Nullable String lastEventId;
-    private long lastHeard;
+    private long lastActivityNanos;
 
-    /** Whether attempts have failed since the server was last heard. The patience counts from the first of them. */
+    /**
+     * Whether a connection attempt has failed since data last arrived. The retry time limit runs from the first such
+     * failure.
+     */
     private boolean failing;
 
     private volatile @Nullable ServerEventQueue stream;
-    private volatile @Nullable CompletableFuture<Boolean> pausing;
+    private volatile @Nullable CompletableFuture<Boolean> currentBackoff;
     private volatile boolean closed;
 
-    /** The first part of an answer: the stream of events, or the body of a refusal. */
+    /** The start of a response: either the event stream, or null and the body of an error response. */
     private record Opened(@Nullable ServerEventQueue stream, byte[] refusal) {}
 
     /**
-     * A watch that is not connected yet.
+     * Creates a watch that is not connected yet.
      *
      * @param whenClosed called when the watch is closed
      */
@@ -71,15 +76,16 @@ public final class Watch implements AutoCloseable {
         this.whenClosed = whenClosed;
         this.lastEventId = request.lastEventId();
         this.backoff = transport.retryPolicy();
-        this.lastHeard = transport.timing().nanoTime();
+        this.lastActivityNanos = transport.timing().nanoTime();
     }
 
     /**
-     * Waits for the next entry.
+     * Waits for the next entry, and returns it.
      *
-     * @throws RefusedException if the server refuses the watch permanently, for example because the ledger no longer
-     *     contains the entries delivered before
-     * @throws UnreachableException if the connection is lost and cannot be restored in time; the next call tries again
+     * @throws RefusedException if the server rejects the watch permanently, for example because a restore has removed
+     *     entries that were already delivered
+     * @throws UnreachableException if the connection is lost and cannot be re-established in time; the next call tries
+     *     again
      * @throws IllegalStateException if the watch is closed, before or during the call
      */
     public Change next() throws InterruptedException {
@@ -92,28 +98,29 @@ public final class Watch implements AutoCloseable {
     }
 
     /**
-     * Waits some time for the next entry, and returns null if there is none. Connecting may take additional time.
+     * Waits up to {@code wait} for the next entry, and returns null if none arrives. Reconnecting may take additional
+     * time.
      *
-     * @throws BlockDbClientException as for {@link #next}
+     * @throws BlockDbClientException in the same cases as {@link #next}
      */
     public @Nullable Change poll(Duration wait) throws InterruptedException {
         long begin = transport.timing().nanoTime();
         while (true) {
             ServerEventQueue open = connected();
-            Duration left = wait.minusNanos(transport.timing().nanoTime() - begin);
+            Duration remaining = wait.minusNanos(transport.timing().nanoTime() - begin);
             try {
-                ServerEvent event = open.poll(shorter(left, request.silenceMax()));
+                ServerEvent event = open.poll(shorter(remaining, request.silenceMax()));
                 Change change = event == null ? null : received(event);
                 if (change != null) {
                     return change;
                 }
                 if (event == null) {
-                    checkHeard(open);
+                    checkIdleTimeout(open);
                 }
             } catch (IOException e) {
                 disconnect();
                 checkOpen();
-                pause(null, new UnreachableException("the watch was cut: " + e.getMessage(), e));
+                backOffOrThrow(null, new UnreachableException("the watch was cut: " + e.getMessage(), e));
             }
             if (wait.minusNanos(transport.timing().nanoTime() - begin).compareTo(Duration.ZERO) <= 0) {
                 return null;
@@ -127,7 +134,8 @@ public final class Watch implements AutoCloseable {
     }
 
     /**
-     * The position after the last delivered entry, for {@link WatchRequest#after}; null if nothing was received yet.
+     * Returns the stream position after the last delivered entry, to pass to {@link WatchRequest#after}. Until a
+     * position is received, this is the request's own event id, or null.
      */
     public @Nullable String lastEventId() {
         return lastEventId;
@@ -135,43 +143,43 @@ public final class Watch implements AutoCloseable {
 
     private @Nullable Change received(ServerEvent event) throws IOException, InterruptedException {
         failing = false;
-        lastHeard = transport.timing().nanoTime();
+        lastActivityNanos = transport.timing().nanoTime();
         switch (event.type()) {
             case ServerEvent.PLACE -> lastEventId = event.id();
             case "error" -> {
                 disconnect();
-                refused(ApiProblem.of(event));
+                handleRejection(ApiProblem.of(event));
             }
             case "entry" -> {
                 Change change = Change.of(event);
                 if (!event.id().isEmpty()) {
                     lastEventId = event.id();
                 }
-                // A server that resumes too early repeats some entries.
+                // Drop duplicates, which a server sends if it resumes from too early a position.
                 if (change.sequence() > lastSequences.getOrDefault(change.ledgerId(), -1L)) {
                     lastSequences.put(change.ledgerId(), change.sequence());
                     return change;
                 }
             }
             default -> {
-                // An event type of a later version.
+                // Ignore event types that a later release has added.
             }
         }
         return null;
     }
 
-    private void checkHeard(ServerEventQueue open) throws IOException {
+    private void checkIdleTimeout(ServerEventQueue open) throws IOException {
         long now = transport.timing().nanoTime();
         if (open.hadActivity()) {
             failing = false;
-            lastHeard = now;
-        } else if (now - lastHeard >= request.silenceMax().toNanos()) {
+            lastActivityNanos = now;
+        } else if (now - lastActivityNanos >= request.silenceMax().toNanos()) {
             throw new IOException(
                     "nothing was received for " + request.silenceMax().toMillis() + " ms");
         }
     }
 
-    /** Returns the stream; connects first if there is none. */
+    /** Returns the open event stream. If there is none, connects first, with retries. */
     ServerEventQueue connected() throws InterruptedException {
         ServerEventQueue open = stream;
         while (open == null) {
@@ -181,7 +189,7 @@ public final class Watch implements AutoCloseable {
                 open = connect(base);
             } catch (IOException e) {
                 runner.connection().avoid(base);
-                pause(null, new UnreachableException("watching at " + base + ": " + e, e));
+                backOffOrThrow(null, new UnreachableException("watching at " + base + ": " + e, e));
             }
         }
         return open;
@@ -197,11 +205,12 @@ public final class Watch implements AutoCloseable {
                         ? BodySubscribers.mapping(
                                 new ServerEventQueue(eventLengthMax), events -> new Opened(events, new byte[0]))
                         : BodySubscribers.mapping(new BoundedBody(eventLengthMax), body -> new Opened(null, body)));
-        HttpResponse<Opened> response = answered(opening);
+        HttpResponse<Opened> response = awaitResponse(opening);
         ServerEventQueue opened = response.body().stream();
         if (opened == null) {
             runner.connection().avoid(base);
-            refused(ApiProblem.of(HttpTransport.answer(response, response.body().refusal())));
+            handleRejection(
+                    ApiProblem.of(HttpTransport.answer(response, response.body().refusal())));
             return null;
         }
         String type = response.headers().firstValue("Content-Type").orElse("none");
@@ -210,7 +219,7 @@ public final class Watch implements AutoCloseable {
             throw new MalformedAnswerException("watching at " + base + ": the answer has the type " + type);
         }
         stream = opened;
-        lastHeard = transport.timing().nanoTime();
+        lastActivityNanos = transport.timing().nanoTime();
         if (closed) {
             disconnect();
         }
@@ -218,7 +227,7 @@ public final class Watch implements AutoCloseable {
         return opened;
     }
 
-    private HttpResponse<Opened> answered(CompletableFuture<HttpResponse<Opened>> opening)
+    private HttpResponse<Opened> awaitResponse(CompletableFuture<HttpResponse<Opened>> opening)
             throws IOException, InterruptedException {
         try {
             return opening.get(transport.timeout().toNanos(), TimeUnit.NANOSECONDS);
@@ -233,16 +242,18 @@ public final class Watch implements AutoCloseable {
         }
     }
 
-    /** Waits if another attempt is worthwhile, otherwise throws. */
-    private void refused(ApiProblem problem) throws InterruptedException {
+    /**
+     * Handles an error from the server: backs off if it is temporary and a retry is allowed, and otherwise throws it.
+     */
+    private void handleRejection(ApiProblem problem) throws InterruptedException {
         RefusedException refusal = new RefusedException(problem);
         if (!problem.isTransient()) {
             throw refusal;
         }
-        pause(problem.retryAfter(), refusal);
+        backOffOrThrow(problem.retryAfter(), refusal);
     }
 
-    private void pause(@Nullable Duration atLeast, BlockDbClientException reason) throws InterruptedException {
+    private void backOffOrThrow(@Nullable Duration atLeast, BlockDbClientException reason) throws InterruptedException {
         if (!failing) {
             backoff.reset();
         }
@@ -252,7 +263,7 @@ public final class Watch implements AutoCloseable {
             throw reason;
         }
         CompletableFuture<Boolean> passed = new CompletableFuture<>();
-        pausing = passed;
+        currentBackoff = passed;
         checkOpen();
         transport.timing().after(pause, () -> passed.complete(true));
         try {
@@ -284,7 +295,7 @@ public final class Watch implements AutoCloseable {
         if (open != null) {
             open.end();
         }
-        CompletableFuture<Boolean> waiting = pausing;
+        CompletableFuture<Boolean> waiting = currentBackoff;
         if (waiting != null) {
             waiting.complete(false);
         }

@@ -8,17 +8,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Selects the entries that a {@link Watch} delivers: {@code WatchRequest.of("orders").withPrefix("2026-").from(0)}.
- * Immutable; every method returns a changed copy.
  *
- * @param table the table
- * @param key the only key; null for all keys
- * @param prefix the prefix of the keys; null for all keys
- * @param from the first sequence number, which may be in the past; null for the entries written from now on
- * @param lastEventId {@link Change#eventId} of the last processed entry; null if there is none. Takes precedence over
+ * <p>Immutable: each method returns a modified copy.
+ *
+ * @param table the name of the table to watch
+ * @param key the only key to watch; null for all keys
+ * @param prefix the prefix of the keys to watch; null for all keys
+ * @param from the first sequence number, inclusive, which may be in the past; null for the entries written from now on
+ * @param lastEventId the {@link Change#eventId} of the last entry already processed, or null. It takes precedence over
  *     {@code from}
  * @param values whether to deliver the values
- * @param silenceMax after how long without any data, even a heartbeat, the client reconnects
- * @param ledgerId the only ledger, in hex; null for all shards
+ * @param silenceMax the idle timeout: the client reconnects if no data arrives for this long, not even a heartbeat
+ * @param ledgerId the id of the only ledger to watch, in hex; null for all shards
  */
 public record WatchRequest(
         String table,
@@ -31,7 +32,12 @@ public record WatchRequest(
         @Nullable String ledgerId) {
     private static final Duration SILENCE_MAX = Duration.ofSeconds(45);
 
-    /** @throws IllegalArgumentException if the table's name exceeds a limit, or key and prefix are both given */
+    /**
+     * Validates the request.
+     *
+     * @throws IllegalArgumentException if the table's name is invalid, both a key and a prefix are given, or the idle
+     *     timeout is not positive
+     */
     public WatchRequest {
         TableName.of(table);
         if (key != null && prefix != null) {
@@ -42,7 +48,7 @@ public record WatchRequest(
         }
     }
 
-    /** A request that names no ledger. */
+    /** Creates a request that is not restricted to one shard. */
     public WatchRequest(
             String table,
             byte @Nullable [] key,
@@ -54,45 +60,48 @@ public record WatchRequest(
         this(table, key, prefix, from, lastEventId, values, silenceMax, null);
     }
 
-    /** All keys of a table, from now on, with their values. */
+    /** Returns a request for all entries written to a table from now on, with their values. */
     public static WatchRequest of(String table) {
         return new WatchRequest(table, null, null, null, null, true, SILENCE_MAX);
     }
 
-    /** One key, from now on, with its values. */
+    /** Returns a request for all entries written to one key from now on, with their values. */
     public static WatchRequest of(Key key) {
         return new WatchRequest(key.table(), key.bytes(), null, null, null, true, SILENCE_MAX);
     }
 
-    /** Only keys that begin with the UTF-8 of a text. */
+    /** Restricts the watch to the keys that begin with a string, encoded as UTF-8. */
     public WatchRequest withPrefix(String text) {
         return new WatchRequest(table, key, StrictText.utf8(text), from, lastEventId, values, silenceMax, ledgerId);
     }
 
-    /** Only the shard with this {@link Change#ledgerId}. */
+    /** Restricts the watch to one shard, given by its {@link Change#ledgerId}. */
     public WatchRequest inLedger(String id) {
         return new WatchRequest(table, key, prefix, from, lastEventId, values, silenceMax, id);
     }
 
     /**
-     * Starts at a sequence number, inclusive. 0 is the beginning of the ledger. With shards, another number needs a key
-     * or {@link #inLedger}.
+     * Starts the watch at a sequence number, inclusive; 0 is the beginning of the ledger. With shards, any number other
+     * than 0 requires a single key or {@link #inLedger}.
      */
     public WatchRequest from(long sequence) {
         return new WatchRequest(table, key, prefix, sequence, lastEventId, values, silenceMax, ledgerId);
     }
 
-    /** Resumes after the event with this id. */
+    /** Resumes the watch after the entry with the given {@link Change#eventId}. */
     public WatchRequest after(String eventId) {
         return new WatchRequest(table, key, prefix, from, eventId, values, silenceMax, ledgerId);
     }
 
-    /** Leaves out the values. */
+    /** Omits the values from the delivered entries. */
     public WatchRequest withoutValues() {
         return new WatchRequest(table, key, prefix, from, lastEventId, false, silenceMax, ledgerId);
     }
 
-    /** Sets the longest silence. It must exceed the server's heartbeat interval of 15 seconds. */
+    /**
+     * Sets the idle timeout, after which the client reconnects if no data has arrived. It must exceed the server's
+     * heartbeat interval of 15 seconds. Default: 45 seconds.
+     */
     public WatchRequest silenceMax(Duration longest) {
         return new WatchRequest(table, key, prefix, from, lastEventId, values, longest, ledgerId);
     }

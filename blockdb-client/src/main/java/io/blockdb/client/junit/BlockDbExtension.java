@@ -9,13 +9,14 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * Gives each test that has a parameter of type {@link BlockDbClient} or {@link TestServer} an empty server of its own.
- * If a {@code BeforeAll} method or the constructor has such a parameter, the tests of the class share that server.
+ * A JUnit 5 extension that starts an empty BlockDB server for each test with a parameter of type {@link BlockDbClient}
+ * or {@link TestServer}, and stops it afterwards. If a {@code BeforeAll} method or the constructor has such a
+ * parameter, all tests of the class share that server. Register it with {@code @ExtendWith(BlockDbExtension.class)}.
  */
 public final class BlockDbExtension implements ParameterResolver, AfterEachCallback, AfterAllCallback {
     private static final ExtensionContext.Namespace SERVERS = ExtensionContext.Namespace.create(BlockDbExtension.class);
 
-    /** For JUnit. */
+    /** Creates the extension. JUnit calls this constructor. */
     public BlockDbExtension() {}
 
     @Override

@@ -14,8 +14,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The installed {@code blockdb-server} with an empty database, on a free port of the loopback. It is taken from the
- * distribution in {@code BLOCKDB_HOME}, or else from the {@code PATH}. It reads no settings of this machine.
+ * A {@code blockdb-server} process for tests, with an empty database in a temporary directory, listening on a free
+ * loopback port. The executable is taken from the distribution in {@code BLOCKDB_HOME}, or else from the {@code PATH}.
+ * The server ignores this machine's BlockDB settings.
  */
 public final class TestServer implements AutoCloseable {
     private static final Pattern LISTENING = Pattern.compile("listening on (127\\.0\\.0\\.1:[0-9]+)\\R");
@@ -34,9 +35,9 @@ public final class TestServer implements AutoCloseable {
     }
 
     /**
-     * Starts a server, and returns when it takes requests.
+     * Starts a server, and waits until it accepts requests.
      *
-     * @throws UncheckedIOException if it is not installed, or does not start
+     * @throws UncheckedIOException if {@code blockdb-server} is not installed, or does not start within two minutes
      */
     public static TestServer start() {
         String home = System.getenv().getOrDefault("BLOCKDB_HOME", "");
@@ -76,10 +77,10 @@ public final class TestServer implements AutoCloseable {
         try {
             for (; ; ) {
                 boolean ended = process.waitFor(20, TimeUnit.MILLISECONDS);
-                String said = new String(Files.readAllBytes(log), UTF_8);
-                Matcher listening = LISTENING.matcher(said);
+                String output = new String(Files.readAllBytes(log), UTF_8);
+                Matcher listening = LISTENING.matcher(output);
                 if (ended || System.nanoTime() - begin > TimeUnit.SECONDS.toNanos(START_SECONDS)) {
-                    throw new IOException(said);
+                    throw new IOException(output);
                 }
                 if (listening.find()) {
                     return "http://" + listening.group(1);
@@ -91,17 +92,17 @@ public final class TestServer implements AutoCloseable {
         }
     }
 
-    /** The address, for the application that is tested. */
+    /** Returns the server's base URL, to pass to the application under test. */
     public String url() {
         return url;
     }
 
-    /** A client, which is closed with the server. */
+    /** Returns a client of this server, which is closed together with the server. */
     public BlockDbClient client() {
         return client;
     }
 
-    /** Stops the server, and deletes its data. */
+    /** Closes the client, kills the server, and deletes its data. */
     @Override
     public void close() throws IOException {
         client.close();

@@ -11,17 +11,22 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * A hash of each column of a row, with which a relay finds out whether the ledger has that row. Sending the values
- * would bring erased ones back. A short value can be guessed from its hash, so the ledger never gets one.
+ * A hash of each column of an SQL row, with which the outbox relay checks whether the ledger's record equals that row.
+ * Sending the old values instead could restore erased data. A short value can be guessed from its hash, so the hashes
+ * are never written to the ledger.
  *
- * @param byColumn as docs/internals/formats.md defines them
+ * @param byColumn the hashes by column name, as defined in docs/internals/formats.md
  */
 public record ColumnHashes(Map<String, String> byColumn) {
     private static final int HASH_BYTES = 16;
     private static final int NUMBER_LENGTH_MAX = 1000;
     private static final String OF_NULL = hash(Sha256.create(), "null");
 
-    /** @param fields the JSON of each column, as {@link JsonText} writes it */
+    /**
+     * Hashes the columns of a row.
+     *
+     * @param fields the JSON of each column by name, as {@link JsonText} writes it
+     */
     public static ColumnHashes of(Map<String, String> fields) {
         MessageDigest sha256 = Sha256.create();
         Map<String, String> hashes = new HashMap<>();
@@ -29,14 +34,14 @@ public record ColumnHashes(Map<String, String> byColumn) {
         return new ColumnHashes(hashes);
     }
 
-    /** The hashes of a record. A value that is no JSON object has none. */
+    /** Hashes the fields of a stored record. The result is empty if the value is not a JSON object. */
     public static ColumnHashes of(byte[] value) {
         return of(JsonText.fields(value));
     }
 
     /**
-     * Whether a column has the same hash in two records, but another text. A comparison of the records shows that as a
-     * change.
+     * Returns whether any column has the same hash in two records but a different representation, such as 1.5 and 1.50.
+     * A diff of the records shows that as a change.
      */
     public static boolean differInFormat(byte[] first, byte[] second) {
         Map<String, String> others = JsonText.fields(second);
@@ -48,7 +53,10 @@ public record ColumnHashes(Map<String, String> byColumn) {
         });
     }
 
-    /** A column keeps its hash if its scale changes, or if another driver takes a {@code TINYINT(1)} for a number. */
+    /**
+     * Normalises a column's JSON before hashing: strips trailing zeros, and maps booleans to 1 and 0. The hash then
+     * survives a change of scale, or a driver that reads {@code TINYINT(1)} as a number.
+     */
     private static String canonical(String json) {
         char first = json.charAt(0);
         if (first == 't' || first == 'f') {
@@ -70,7 +78,7 @@ public record ColumnHashes(Map<String, String> byColumn) {
                 .encodeToString(Arrays.copyOf(sha256.digest(json.getBytes(UTF_8)), HASH_BYTES));
     }
 
-    /** Whether both have columns, and agree in those that they share. */
+    /** Returns whether both rows have columns, and all the columns that they share have equal hashes. */
     public boolean agreesWith(ColumnHashes other) {
         return !byColumn.isEmpty()
                 && !other.byColumn.isEmpty()
@@ -79,7 +87,7 @@ public record ColumnHashes(Map<String, String> byColumn) {
                                 .equals(other.byColumn.getOrDefault(column.getKey(), column.getValue())));
     }
 
-    /** Whether this has a column that the other lacks, and that is not null. */
+    /** Returns whether this row has a non-null column that the other row lacks. */
     public boolean hasValueBeyond(ColumnHashes other) {
         return byColumn.entrySet().stream()
                 .anyMatch(column -> !other.byColumn.containsKey(column.getKey())

@@ -15,10 +15,12 @@ import java.util.Map;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
-/** Works on JSON as text, so that numbers keep their digits. */
+/** Builds and splits JSON as strings, without converting numbers, so that they keep their exact digits. */
 public final class JsonText {
 
-    /** Searches must be able to read the record around a value. */
+    /**
+     * The maximum nesting depth of a column's JSON. Queries must still be able to parse the record that contains it.
+     */
     private static final int DEPTH_MAX = 200;
 
     private static final JsonFactory JSON = JsonFactory.builder()
@@ -60,7 +62,10 @@ public final class JsonText {
                 || (point >= Character.MIN_SURROGATE && point <= Character.MAX_SURROGATE);
     }
 
-    /** Removes blanks, and all but the last of duplicate fields. What is not JSON, or is too deep, becomes a string. */
+    /**
+     * Returns JSON without insignificant white space, keeping only the last value of a duplicate field. Input that is
+     * not JSON, or is nested too deeply, is returned as a quoted JSON string.
+     */
     public static String normalize(String text) {
         try (JsonParser parser = JSON.createParser(text)) {
             String json = parser.nextToken() == null ? null : value(parser, DEPTH_MAX);
@@ -70,7 +75,10 @@ public final class JsonText {
         }
     }
 
-    /** The JSON of each field of an object. Anything else has no fields. */
+    /**
+     * Splits a JSON object into the normalised JSON of each field, by name. Returns an empty map if the input is null
+     * or not a JSON object.
+     */
     public static Map<String, String> fields(byte @Nullable [] object) {
         try (JsonParser parser = JSON.createParser(object == null ? "" : new String(object, UTF_8))) {
             return parser.nextToken() == JsonToken.START_OBJECT ? fields(parser, 2 * DEPTH_MAX) : Map.of();
@@ -89,7 +97,10 @@ public final class JsonText {
         return fields;
     }
 
-    /** How many fields an object has, without building them. Anything else has none. */
+    /**
+     * Counts the top-level fields of a JSON object without materialising them. Returns 0 if the input is not a JSON
+     * object.
+     */
     public static int countFields(byte[] object) {
         try (JsonParser parser = JSON.createParser(object)) {
             int count = 0;
@@ -110,7 +121,10 @@ public final class JsonText {
         json.writeArray(texts.toArray(String[]::new), 0, texts.size());
     }
 
-    /** What stands for a value that is too long for a record: the SHA-256 and the length of its text in UTF-8. */
+    /**
+     * Returns the JSON object that replaces a column value too long for a record. It holds the SHA-256 and the byte
+     * length of the value's text in UTF-8.
+     */
     public static String digest(byte[] sha256, long bytes) {
         return "{\"sha256\":\"" + HexFormat.of().formatHex(sha256) + "\",\"bytes\":" + bytes + "}";
     }

@@ -4,14 +4,15 @@ import io.blockdb.client.Key;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a transaction has found in an SQL row, and what it has left there. It must hold the row's lock from the first
- * reading until it commits, or else give a revision.
+ * The state of an SQL row before and after a transaction. The transaction must hold the row's lock from the first read
+ * until it commits, or else supply a {@code revision}.
  *
- * @param before null if there was no row
- * @param after the JSON of the record; null if there is no row
- * @param mixed whether somebody else has changed the row between the two readings
- * @param revision if not null, the change is dropped unless the record still has this version. An absent row cannot be
- *     locked, so only this keeps its delete from following a later insert
+ * @param key the key of the row's record in the ledger
+ * @param before the column hashes of the row before the transaction; null if the row did not exist
+ * @param after the record's JSON after the transaction; null if the row no longer exists
+ * @param mixed whether another transaction changed the row between the two reads
+ * @param revision if not null, the relay drops this change unless the record still has this version. An absent row
+ *     cannot be locked, so only this check prevents its delete from being applied after a later insert
  */
 public record RowChange(
         Key key,
@@ -20,12 +21,16 @@ public record RowChange(
         boolean mixed,
         @Nullable Long revision) {
 
-    /** The change of a locked row. */
+    /** Creates the change of a row that the transaction has locked. */
     public static RowChange of(Key key, @Nullable ColumnHashes before, @Nullable String after) {
         return new RowChange(key, before, after, false, null);
     }
 
-    /** Says that a row was absent after its record had been read with this version. */
+    /**
+     * Creates the delete of a record whose SQL row no longer exists.
+     *
+     * @param revision the version of the record, read before the row was found to be absent
+     */
     public static RowChange vanished(Key key, long revision) {
         return new RowChange(key, null, null, false, revision);
     }

@@ -9,13 +9,19 @@ import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.stream.Stream;
 
-/** Converts between the texts of a row's key columns and the key of its record. Different rows get different keys. */
+/**
+ * Converts between the values of an SQL row's key columns, as strings, and the key of its BlockDB record. Different
+ * rows get different keys.
+ */
 public final class RowKeys {
     private static final int BYTES_MAX = 8_000;
 
     private RowKeys() {}
 
-    /** The key of a record. A very long one is hashed. */
+    /**
+     * Returns the record key for the values of a row's key columns: the escaped values, joined with slashes. A key of
+     * more than {@link #BYTES_MAX} bytes is replaced by its SHA-256.
+     */
     public static String join(List<String> columns) {
         StringJoiner parts = new StringJoiner("/");
         for (String column : columns) {
@@ -30,7 +36,10 @@ public final class RowKeys {
         return text.isEmpty() ? "%" : text;
     }
 
-    /** Undoes {@link #join}. Empty if the key is hashed, or if no row with so many key columns can have it. */
+    /**
+     * Splits a record key into the values of {@code count} key columns, reversing {@link #join}. Returns empty if the
+     * key is hashed, or if no row with that many key columns can have it.
+     */
     public static Optional<List<String>> split(String key, int count) {
         String text = key.equals("%") ? "" : key;
         List<String> columns = Stream.of(count > 1 ? text.split("/", -1) : new String[] {text})
@@ -39,7 +48,7 @@ public final class RowKeys {
         return columns.size() == count && join(columns).equals(key) ? Optional.of(columns) : Optional.empty();
     }
 
-    /** Whether {@link #join} has hashed a key. */
+    /** Returns whether a record key is the hash that {@link #join} substitutes for a very long key. */
     public static boolean isHashed(String key) {
         return key.matches("%%[0-9a-f]{64}");
     }

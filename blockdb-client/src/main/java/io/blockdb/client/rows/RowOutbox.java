@@ -10,61 +10,70 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An outbox for changes of SQL rows. Its relay compares each row from before a change with the ledger, and records a
- * gap if they differ. Each method fails with a {@code LedgerException}.
+ * A transactional outbox for changes of SQL rows, as used by the Hibernate library. Its relay compares each row's state
+ * before a change with the ledger's record, and writes a recording gap if they differ. The <i>source</i> is the
+ * application's SQL database. All methods report failures as a {@code LedgerException}.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 public interface RowOutbox {
-    /** Statements that share a transaction. */
+    /** JDBC statements that {@link RowOutbox#transact} runs in one transaction. */
     interface Work<T> {
         T with(Connection connection) throws SQLException;
     }
 
-    /** Creates the outbox's missing tables in the source. It does not ask the ledger. */
+    /** Creates the outbox's tables in the SQL database if they are missing. Does not contact the ledger. */
     void createSourceTables();
 
     /**
-     * Creates the missing ones of these tables and of the relay's own in the ledger. It refuses a table that cannot
-     * hold rows.
+     * Creates the given tables and the relay's marker table in the ledger if they are missing. Fails if one of the
+     * given tables cannot record SQL rows, because it is write-once or erases values by age.
      */
     void createLedgerTables(List<String> tables);
 
-    /** Whether the ledger has got a {@linkplain #addComparison comparison} of a table. */
+    /**
+     * Returns whether the ledger records a {@linkplain #addComparison comparison} of all of a table's SQL rows with
+     * their records.
+     */
     boolean wasCompared(String table);
 
-    /** The present user of the calling thread. */
+    /** Returns the current end user of the calling thread, or {@link Author#NONE} if there is none. */
     Author author();
 
     /**
-     * Inserts changes as the last step of their transaction. Many become several outbox rows, and so several batches.
+     * Inserts a transaction's row changes into the outbox, as its last step before the commit. A large list is split
+     * into several outbox rows, and so is delivered as several batches.
      */
     void add(Connection connection, Author author, List<RowChange> changes);
 
     /**
-     * Inserts the statement that all rows of these tables were compared with their records. The differences must have
-     * been relayed.
+     * Inserts an outbox row which states that all SQL rows of the given tables were compared with their records. The
+     * differences found must already have been relayed.
      *
      * @param since when the comparison began
      */
     void addComparison(List<String> tables, Instant since);
 
     /**
-     * Runs and commits a transaction with READ COMMITTED on a connection of its own. A failure names it with
-     * {@code what}.
+     * Runs and commits a READ COMMITTED transaction on a separate connection to the SQL database.
+     *
+     * @param what describes the work in an error message, after the word "cannot"
      */
     <T> T transact(String what, Work<T> work);
 
-    /** Returns once the rows that are committed now have been relayed. It calls {@code pause} between its queries. */
+    /**
+     * Blocks until all outbox rows that are committed now have been relayed. Polls the outbox, and runs {@code pause}
+     * between queries.
+     */
     void awaitRelayed(Runnable pause);
 
-    /** Those of some distinct keys' records that are not absent. */
+    /** Reads the ledger's records for a list of distinct keys. Absent keys are omitted from the result. */
     Map<Key, StoredRecord> find(List<Key> keys);
 
     /**
-     * The next records of a table, in the order of their keys. It is empty at the end.
+     * Reads up to {@code limit} records of a ledger table, in key order. Returns an empty map at the end of the table.
      *
-     * @param after null for the first ones
+     * @param after the key after which to start; null to start at the first key
      */
     Map<Key, StoredRecord> next(String table, @Nullable Key after, int limit);
 }

@@ -14,24 +14,26 @@ import java.util.List;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The calls that manage principals and tokens. Changes are made in the name of the caller. */
+/**
+ * Builds the API calls that manage principals and tokens. The server records the caller as the author of each change.
+ */
 public final class AccountCalls {
     private static final String PRINCIPALS = "/api/v1/auth/principals";
     private static final String TOKENS = "/api/v1/auth/tokens";
 
     private AccountCalls() {}
 
-    /** The id of the caller; empty if the server knows none. */
+    /** Requests the caller's principal id, which is empty if the server has not identified the caller. */
     public static ApiCall<String> caller() {
         return ApiRequest.get("/api/v1/auth/whoami").reading(caller -> caller.text("principal", ""));
     }
 
-    /** All principals, including removed ones. */
+    /** Lists all principals, including removed ones. */
     public static ApiCall<List<Principal>> principals() {
         return ApiRequest.get(PRINCIPALS).reading(all -> all.objects("principals", AccountCalls::principal));
     }
 
-    /** As {@link #principals}, with their subjects and groups. */
+    /** Lists all principals, including removed ones, with their single sign-on subjects and groups. */
     public static ApiCall<List<Account>> accounts() {
         return ApiRequest.get(PRINCIPALS).reading(all -> all.objects("principals", AccountCalls::account));
     }
@@ -57,7 +59,7 @@ public final class AccountCalls {
         return request.reading(done -> principal(done.object("principal")));
     }
 
-    /** Adds a principal of single sign-on, without grants. */
+    /** Adds a principal that logs in through single sign-on. It starts without grants. */
     public static ApiCall<Principal> addSignOn(String name, @Nullable String issuer, String subject) {
         return changing(ApiRequest.post(PRINCIPALS, ApiRequest.Idempotency.UNSAFE_WRITE, json -> {
             json.writeStringField("name", name);
@@ -68,7 +70,7 @@ public final class AccountCalls {
         }));
     }
 
-    /** Adds a principal that stands for a group, without grants. */
+    /** Adds a principal that represents a single sign-on group. It starts without grants. */
     public static ApiCall<Principal> addGroup(String name, @Nullable String issuer, String claim, String group) {
         return changing(ApiRequest.post(PRINCIPALS, ApiRequest.Idempotency.UNSAFE_WRITE, json -> {
             json.writeStringField("name", name);
@@ -80,7 +82,7 @@ public final class AccountCalls {
         }));
     }
 
-    /** Adds a principal with a first grant, or with none. */
+    /** Adds a principal with an initial grant, or without grants if {@code first} is null. */
     public static ApiCall<Principal> add(String name, @Nullable Grant first) {
         return changing(ApiRequest.post(PRINCIPALS, ApiRequest.Idempotency.UNSAFE_WRITE, json -> {
             json.writeStringField("name", name);
@@ -90,7 +92,7 @@ public final class AccountCalls {
         }));
     }
 
-    /** Grants a role. */
+    /** Grants a role to the principal with the given id. */
     public static ApiCall<Principal> grant(String id, Grant grant) {
         return changing(ApiRequest.post(PRINCIPALS, ApiRequest.Idempotency.SAFE_WRITE, json -> write(json, grant))
                 .segment(id)
@@ -104,7 +106,7 @@ public final class AccountCalls {
         }
     }
 
-    /** Revokes a role. */
+    /** Revokes a role from the principal with the given id. */
     public static ApiCall<Principal> revoke(String id, Grant grant) {
         return changing(ApiRequest.delete(PRINCIPALS, ApiRequest.Idempotency.SAFE_WRITE)
                 .segment(id)
@@ -119,7 +121,7 @@ public final class AccountCalls {
                 ApiRequest.delete(PRINCIPALS, ApiRequest.Idempotency.SAFE_WRITE).segment(id));
     }
 
-    /** Sets a password. */
+    /** Sets the password of the principal with the given id. */
     public static ApiCall<ResponseFields> setPassword(String id, char[] password) {
         JsonTree.Content body = json -> json.writeStringField("password", new String(password));
         return AdminCalls.done(ApiRequest.post(PRINCIPALS, ApiRequest.Idempotency.SAFE_WRITE, body)
@@ -127,7 +129,7 @@ public final class AccountCalls {
                 .segment("password"));
     }
 
-    /** The tokens of all principals, including revoked ones. */
+    /** Lists the API tokens of all principals, including revoked ones. */
     public static ApiCall<List<ApiToken>> tokens() {
         return ApiRequest.get(TOKENS).reading(all -> all.objects("tokens", AccountCalls::token));
     }
@@ -142,10 +144,10 @@ public final class AccountCalls {
     }
 
     /**
-     * Creates a token.
+     * Creates an API token for the principal with the given id.
      *
-     * @param seconds how long it is valid; 0 means until it is revoked
-     * @param issued puts the token and its secret together
+     * @param seconds how long the token is valid; 0 means until it is revoked
+     * @param issued builds the result from the token's metadata and its secret
      */
     public static <T> ApiCall<T> createToken(
             String id, String label, long seconds, BiFunction<ApiToken, String, T> issued) {
@@ -157,7 +159,7 @@ public final class AccountCalls {
                 .reading(made -> issued.apply(token(made), made.text("token")));
     }
 
-    /** Revokes a token, and erases its hash. */
+    /** Revokes an API token, which also erases the stored hash of its secret. */
     public static ApiCall<ResponseFields> revokeToken(String id) {
         return AdminCalls.done(
                 ApiRequest.delete(TOKENS, ApiRequest.Idempotency.SAFE_WRITE).segment(id));

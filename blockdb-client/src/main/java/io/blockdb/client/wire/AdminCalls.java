@@ -23,15 +23,17 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The calls that manage tables, indexes, erasures, backups and the cluster, and those for reports. */
+/**
+ * Builds the API calls that manage tables, indexes, erasures, backups and the cluster, and those that fetch reports.
+ */
 public final class AdminCalls {
     private AdminCalls() {}
 
     /**
-     * Creates or alters a table. Creating it again in the same way changes nothing. A late repetition of anything else
-     * could undo a change that somebody else has made.
+     * Creates or alters a table. Creating is idempotent. Altering is not, because a delayed retry could undo another
+     * caller's change.
      *
-     * @param definitions as {@link io.blockdb.service.TableDefinitions} makes them
+     * @param definitions the operations on one table, as built by {@link io.blockdb.service.TableDefinitions}
      */
     public static ApiCall<ResponseFields> defineTable(List<Operation> definitions) {
         byte[] body = JsonTree.write(json -> {
@@ -78,7 +80,10 @@ public final class AdminCalls {
         }
     }
 
-    /** Switches implicit tables on or off. A late repetition could undo what somebody else has set. */
+    /**
+     * Sets whether tables that were not created accept writes. Not idempotent, because a delayed retry could undo
+     * another caller's change.
+     */
     public static ApiCall<ResponseFields> setImplicitTables(boolean allowed) {
         return done(ApiRequest.post(
                 "/api/v1/implicit-tables",
@@ -86,7 +91,7 @@ public final class AdminCalls {
                 json -> json.writeBooleanField("allowed", allowed)));
     }
 
-    /** Places a hold. Placing it again changes nothing. */
+    /** Places a legal hold. Idempotent. */
     public static ApiCall<ResponseFields> placeHold(Operation.PlaceHold hold) {
         return done(ApiRequest.post("/api/v1/holds", ApiRequest.Idempotency.SAFE_WRITE, json -> {
             json.writeStringField("name", hold.name());
@@ -97,7 +102,7 @@ public final class AdminCalls {
         }));
     }
 
-    /** Releases a hold. A late repetition could release a newer one of the same name. */
+    /** Releases a legal hold. Not idempotent, because a delayed retry could release a newer hold with the same name. */
     public static ApiCall<ResponseFields> releaseHold(Operation.ReleaseHold hold) {
         return done(ApiRequest.post(
                 "/api/v1/holds/" + hold.name() + "/release",
@@ -106,9 +111,9 @@ public final class AdminCalls {
     }
 
     /**
-     * The holds that stand.
+     * Lists the active legal holds.
      *
-     * @param at a moment, or null for the present
+     * @param at the point in time, or null for the present
      */
     public static ApiCall<List<Hold>> holds(@Nullable Object at) {
         return ApiRequest.get("/api/v1/holds")
@@ -125,7 +130,7 @@ public final class AdminCalls {
                                 each.count("sequence_number"))));
     }
 
-    /** Declares an index, which the server builds in the background. Declaring it again changes nothing. */
+    /** Creates a secondary index, which the server builds in the background. Idempotent. */
     public static ApiCall<ResponseFields> createIndex(String table, String name, String fields, boolean unique) {
         return done(ApiRequest.post("/api/v1/indexes", ApiRequest.Idempotency.SAFE_WRITE, json -> {
             json.writeStringField("table", table);
@@ -135,19 +140,21 @@ public final class AdminCalls {
         }));
     }
 
-    /** Deletes an index. A late repetition could delete one that somebody else has declared. */
+    /**
+     * Deletes a secondary index. Not idempotent, because a delayed retry could delete a newer index with the same name.
+     */
     public static ApiCall<ResponseFields> deleteIndex(String table, String name) {
         return done(ApiRequest.delete("/api/v1/indexes", ApiRequest.Idempotency.UNSAFE_WRITE)
                 .segment(name)
                 .with("table", table));
     }
 
-    /** Reads the commit of one entry. */
+    /** Parses the commit from the response to a call that wrote one entry. */
     public static Commit commit(ResponseFields done) throws IOException, MalformedException {
         return IdempotentWriter.written(done, 1).commit();
     }
 
-    /** The declared indexes. */
+    /** Lists the secondary indexes and their build progress. */
     public static ApiCall<List<IndexInfo>> indexes() {
         return ApiRequest.get("/api/v1/indexes")
                 .reading(all -> all.objects(
@@ -164,9 +171,10 @@ public final class AdminCalls {
     }
 
     /**
-     * Erases a value. Erasing it again changes nothing.
+     * Erases the value of one entry. Idempotent.
      *
-     * @param wait how long to wait for the members of a cluster; null for the server's default
+     * @param wait how long the server waits for the members of its cluster to complete the erasure; null for the
+     *     server's default
      */
     public static ApiCall<ResponseFields> erase(
             TableName table, byte[] key, long sequence, String reason, Author onBehalfOf, @Nullable Duration wait) {
@@ -177,7 +185,10 @@ public final class AdminCalls {
                 .slow());
     }
 
-    /** Erases revisions of a key, as {@link #erase}. An older server does not know the route, and erases nothing. */
+    /**
+     * Erases the values of several revisions of a key; {@code wait} is as in {@link #erase}. An older server lacks this
+     * route, and erases nothing.
+     */
     public static ApiCall<ResponseFields> eraseRevisions(
             TableName table,
             byte[] key,
@@ -205,7 +216,7 @@ public final class AdminCalls {
         }
     }
 
-    /** Makes the server write a backup with a name to its directory for backups. */
+    /** Makes the server write a snapshot backup with the given name into its backup directory. */
     public static ApiCall<BackupReport> backup(String name) {
         return ApiRequest.post(
                         "/api/v1/backup",
@@ -238,7 +249,7 @@ public final class AdminCalls {
     /**
      * Makes the server verify its ledger, or all shards of its cluster.
      *
-     * @param remembered a further checkpoint that the ledger must continue, or null
+     * @param remembered an additional checkpoint that the ledger must extend, or null for none
      */
     public static ApiCall<ResponseFields> verify(VerifyScope scope, @Nullable Checkpoint remembered) {
         TableName table = scope.table();
@@ -267,7 +278,10 @@ public final class AdminCalls {
         return ApiCall.of(request.slow(), ApiResponse::fields);
     }
 
-    /** A request has one set of keys for all checkpoints. */
+    /**
+     * Writes the checkpoints to verify against into a request body. A request has one set of keys for all checkpoints,
+     * so those of the first claim are sent.
+     */
     private static void claims(JsonGenerator json, List<RootClaim> claims) throws IOException {
         json.writeArrayFieldStart("checkpoints");
         for (RootClaim claim : claims) {
@@ -286,14 +300,14 @@ public final class AdminCalls {
         }
     }
 
-    /** The statistics. */
+    /** Requests the server's {@code /stats} report. */
     public static ApiCall<ResponseFields> stats() {
         return done(ApiRequest.get("/stats"));
     }
 
     /**
-     * A report such as {@code /health} or {@code /cluster/status}. A server that is not well answers
-     * with another status, but with the same fields.
+     * Requests a report such as {@code /health} or {@code /cluster/status}. An unhealthy server sends the same fields
+     * with status 503, which counts as a result.
      */
     public static ApiCall<ResponseFields> report(String path) {
         return new ApiCall<>(
@@ -301,9 +315,9 @@ public final class AdminCalls {
     }
 
     /**
-     * Adds a running server to the cluster, and ends when it is a member.
+     * Adds a running server to the cluster. The call completes when that server is a member.
      *
-     * @param raftAddress its address for the other members, or null for the usual port
+     * @param raftAddress the new member's address for Raft traffic, or null for the default port
      */
     public static ApiCall<ResponseFields> addMember(String node, String address, @Nullable String raftAddress) {
         return done(ApiRequest.post("/cluster/add", ApiRequest.Idempotency.SAFE_WRITE, json -> {
@@ -316,7 +330,7 @@ public final class AdminCalls {
                 .slow());
     }
 
-    /** Removes a member from the cluster, and ends when that is committed. */
+    /** Removes a member from the cluster. The call completes when the change is committed. */
     public static ApiCall<ResponseFields> removeMember(String node) {
         return done(ApiRequest.delete("/cluster/remove", ApiRequest.Idempotency.UNSAFE_WRITE)
                 .segment(node)
@@ -327,7 +341,10 @@ public final class AdminCalls {
         return request.reading(fields -> fields);
     }
 
-    /** Lets the background erasure go on, and returns the breaks that it has waited for. */
+    /**
+     * Resumes automatic erasure, which is suspended after blocks may have been lost, as in a restore. The result
+     * describes the recording gaps that had suspended it.
+     */
     public static ApiCall<List<String>> resumeErasure(boolean dryRun) {
         return ApiRequest.post(
                         "/api/v1/erasures/resume",
@@ -337,7 +354,7 @@ public final class AdminCalls {
                 .reading(answer -> answer.items("breaks", String.class));
     }
 
-    /** How many values a period would erase at once. */
+    /** Counts the values of a table that the given erase-after period would erase immediately. */
     public static ApiCall<DueCount> countDue(TableName table, Duration period) {
         return ApiRequest.get("/api/v1/tables")
                 .segment(table.toString())

@@ -13,18 +13,18 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request, and how its answer is read.
+ * An HTTP request together with the parser of its response. Creating a call sends nothing.
  *
- * @param accepted the failures that the reader takes as answers; null if there are none
+ * @param accepted selects the error responses that are passed to the reader instead of failing the call; null for none
  */
 public record ApiCall<T>(
         ApiRequest request,
         Reader<ApiResponse, T> reader,
         @Nullable Predicate<ApiProblem> accepted) {
-    /** Reads a part of an answer. Whatever it throws means that the answer is malformed. */
+    /** Parses or converts all or part of a response. An exception from it means that the response is malformed. */
     @FunctionalInterface
     public interface Reader<F, T> {
-        /** Converts it. */
+        /** Returns the parsed or converted form of the input. */
         T read(F from) throws IOException, MalformedException;
     }
 
@@ -32,23 +32,26 @@ public record ApiCall<T>(
         return new ApiCall<>(request, reader, null);
     }
 
-    /** The same call, with its result converted or checked. */
+    /** Returns a call that passes this call's result through a further conversion or check. */
     public <U> ApiCall<U> map(Reader<T, U> next) {
         return new ApiCall<>(request, response -> next.read(reader.read(response)), accepted);
     }
 
-    /** The same call, with an empty result if the server refuses with one of these codes. */
+    /** Returns a call whose result is empty if the server rejects the request with one of the given error codes. */
     public ApiCall<Optional<T>> orEmpty(ErrorCode... codes) {
         return orEmptyIf(problem -> List.of(codes).contains(problem.code()));
     }
 
-    /** The same call, with an empty result after some refusals. */
+    /** Returns a call whose result is empty if the server's error response matches the predicate. */
     public ApiCall<Optional<T>> orEmptyIf(Predicate<ApiProblem> empty) {
         return new ApiCall<>(
                 request, response -> response.isGood() ? Optional.of(reader.read(response)) : Optional.empty(), empty);
     }
 
-    /** The same call, which also hands over the notes in its answer, or in a refusal that it accepts. */
+    /**
+     * Returns a call that also passes the response's warnings and recording gaps to a consumer. That includes an
+     * accepted error response.
+     */
     public ApiCall<T> withNotes(Consumer<ReadNotes> notes) {
         Reader<ApiResponse, T> both = response -> {
             T result = reader.read(response);
@@ -59,13 +62,13 @@ public record ApiCall<T>(
         return new ApiCall<>(request, both, accepted);
     }
 
-    /** Directs the call to one ledger, unless that is null. */
+    /** Addresses this call to the given ledger, unless that is null. Modifies the request, and returns this call. */
     public ApiCall<T> in(@Nullable LedgerId ledger) {
         request.with("ledger", ledger);
         return this;
     }
 
-    /** Sets how long one attempt may take. */
+    /** Sets the timeout of each attempt. Modifies the request, and returns this call. */
     public ApiCall<T> within(Duration longest) {
         request.limitTo(longest);
         return this;

@@ -9,20 +9,23 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One server, or several members of a cluster. Requests go to one of them until it fails, then to the next. They
- * also turn to the leader, where a write costs less. Servers name the leader only by its id, so requests and their
- * credentials never go to an address that the user has not given.
+ * Chooses which of the configured servers gets the next request. It sticks to one server until that fails, and then
+ * fails over to the next. It also switches to the Raft leader, where writes are cheaper. Responses name the leader only
+ * by its node id, so requests and their credentials never go to an address that the user has not configured.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 public final class ApiConnection {
-    /** So many writes in a row must name one leader. Writes that are spread over shards hardly ever do. */
+    /**
+     * The number of consecutive write responses that must name the same leader before the client switches to it. Writes
+     * that are spread over shards rarely reach this number.
+     */
     static final int WRITES_TO_FOLLOW = 32;
 
-    /** The leader may have no address here, or one that fails. */
+    /** The minimum interval between searches for the leader, whose address may be unreachable or not configured. */
     static final Duration SEARCH_PAUSE = Duration.ofSeconds(30);
 
-    private static final Duration NAME_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(1);
 
     private final List<URI> servers;
     private final LongSupplier nanos;
@@ -30,34 +33,38 @@ public final class ApiConnection {
     private volatile int current;
 
     // ---- Guarded by this.
-    private @Nullable String named;
-    private long namedInARow;
-    private long nextSearch;
+    private @Nullable String reportedLeader;
+    private long consecutiveReports;
+    private long nextSearchNanos;
 
-    /** @param servers their addresses, without a slash at the end */
+    /**
+     * Creates a connection that starts with the first server.
+     *
+     * @param servers the base URLs, without a trailing slash
+     */
     public ApiConnection(List<URI> servers, Transport transport) {
         this(servers, transport, System::nanoTime);
     }
 
     ApiConnection(List<URI> servers, Transport transport, LongSupplier nanos) {
         this.nanos = nanos;
-        this.nextSearch = nanos.getAsLong();
+        this.nextSearchNanos = nanos.getAsLong();
         this.servers = List.copyOf(servers);
         this.transport = transport;
     }
 
-    /** The host and port of a server, for messages. */
+    /** Formats a server's host and port for error messages. */
     public static String hostAndPort(URI server) {
-        int usual = "https".equalsIgnoreCase(server.getScheme()) ? 443 : 80;
-        return server.getHost() + ":" + (server.getPort() >= 0 ? server.getPort() : usual);
+        int defaultPort = "https".equalsIgnoreCase(server.getScheme()) ? 443 : 80;
+        return server.getHost() + ":" + (server.getPort() >= 0 ? server.getPort() : defaultPort);
     }
 
-    /** The server that gets the next request. */
+    /** Returns the server that gets the next request. */
     public URI server() {
         return servers.get(current);
     }
 
-    /** Turns to the next server, unless another thread has already left this one. */
+    /** Fails over from a server to the next one, unless another thread has already done so. */
     public synchronized void avoid(URI failed) {
         if (server().equals(failed)) {
             current = (current + 1) % servers.size();
@@ -65,18 +72,21 @@ public final class ApiConnection {
     }
 
     /**
-     * Takes the answer to a write, and the leader that it names. Asks the other servers for their names if it is time.
+     * Notes which leader a write's response has named. Once enough writes agree, queries the other servers' node ids,
+     * and switches to the one that is the leader.
+     *
+     * @param leader the leader's node id; null if the response names none, as when the server is itself the leader
      */
     void written(URI server, @Nullable String leader) {
         if (!shouldSearchForLeader(server, leader)) {
             return;
         }
-        ApiRequest question = ApiRequest.get("/health/live");
-        question.limitTo(NAME_TIMEOUT);
+        ApiRequest probe = ApiRequest.get("/health/live");
+        probe.limitTo(PROBE_TIMEOUT);
         for (URI other : servers) {
             if (!other.equals(server) && server().equals(server)) {
                 CompletableFuture<?> unused = transport
-                        .exchange(other, question, null)
+                        .exchange(other, probe, null)
                         .thenAccept(response -> {
                             if (response.isGood() && Objects.equals(leader, response.node())) {
                                 current = servers.indexOf(other);
@@ -90,12 +100,12 @@ public final class ApiConnection {
         if (!server().equals(server)) {
             return false;
         }
-        namedInARow = Objects.equals(leader, named) ? namedInARow + 1 : 1;
-        named = leader;
-        if (leader == null || namedInARow < WRITES_TO_FOLLOW || nanos.getAsLong() - nextSearch < 0) {
+        consecutiveReports = Objects.equals(leader, reportedLeader) ? consecutiveReports + 1 : 1;
+        reportedLeader = leader;
+        if (leader == null || consecutiveReports < WRITES_TO_FOLLOW || nanos.getAsLong() - nextSearchNanos < 0) {
             return false;
         }
-        nextSearch = nanos.getAsLong() + SEARCH_PAUSE.toNanos();
+        nextSearchNanos = nanos.getAsLong() + SEARCH_PAUSE.toNanos();
         return true;
     }
 

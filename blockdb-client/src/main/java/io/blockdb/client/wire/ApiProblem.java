@@ -9,14 +9,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An answer that is no success, with the fields of RFC 9457 and those that the server adds.
+ * An error response, with the problem details of RFC 9457 and the fields that BlockDB adds.
  *
- * @param ours whether a BlockDB server has refused; false for a proxy or another program
- * @param error the refusal's name
- * @param erasureSequence -1 if there is none
- * @param reason which rule refused a write, or how a transaction has ended; null if the server does not say
- * @param currentSequence the newest revision of a failed condition's key; -1 if there is none
- * @param retrySafe whether the server says that the request is safe to repeat; null if it does not say
+ * @param ours whether a BlockDB server rejected the request; false for a proxy, another program or an unknown path
+ * @param error the name of the error, such as {@code DuplicateKey}
+ * @param operations the zero-based indexes of the batch's rejected operations; empty if none is named
+ * @param erasureSequence the sequence of the entry that erased the requested value; -1 if there is none
+ * @param reason a more specific error code, or the state of an ended transaction; null if the server sends neither
+ * @param currentSequence the sequence of the newest revision of the key whose condition failed; -1 if there is none
+ * @param retrySafe whether the server declares the request safe to retry; null if it does not say
+ * @param retryAfter the value of {@code Retry-After}; null if there is none
  */
 public record ApiProblem(
         int status,
@@ -34,26 +36,31 @@ public record ApiProblem(
     private static final String NO_SUCH_MOMENT = "NO_SUCH_MOMENT";
     private static final String NO_SUCH_PATH = "NO_SUCH_PATH";
 
-    /** Begins the type of each refusal of BlockDB. Gateways send JSON with an error and a message too. */
+    /**
+     * The prefix of the field {@code type} in every BlockDB error. It distinguishes them from gateways' errors, which
+     * can also be JSON with an error and a message.
+     */
     private static final String OUR_TYPE = "urn:blockdb:problem:";
 
-    /** The refusal of a request in a transaction that was aborted. */
+    /** Creates the error for a request in an aborted transaction. */
     static ApiProblem aborted(String why) {
         String message = "the transaction was aborted: " + why + "; begin a new one";
         return new ApiProblem(410, true, "TransactionEnded", message, List.of(), -1, ABORTED, -1, null, null);
     }
 
-    /** The refusal of a read at a moment that the database does not have. */
+    /** Creates the error for a read at a point in time that the database does not have. */
     public static ApiProblem missingMoment(String message) {
         return new ApiProblem(404, true, "NotFound", message, List.of(), -1, NO_SUCH_MOMENT, -1, null, null);
     }
 
-    /** A refusal without further fields. */
+    /** Creates a BlockDB error without any optional fields. */
     public static ApiProblem of(int status, String error, String message) {
         return new ApiProblem(status, true, error, message, List.of(), -1, null, -1, null, null);
     }
 
-    /** Reads an answer. */
+    /**
+     * Parses an error response. Anything but a well-formed BlockDB error gives a problem whose {@link #ours} is false.
+     */
     public static ApiProblem of(ApiResponse response) {
         try {
             ResponseFields fields = response.fields();
@@ -63,7 +70,7 @@ public record ApiProblem(
                     || !fields.text("type").equals(OUR_TYPE + fields.text("error"))) {
                 return foreign(response, null);
             }
-            // An unknown route usually means a wrong path in the server's address, and never that a key is absent.
+            // An unknown route usually means a wrong path in the server's URL. It must never be read as "key absent".
             return NO_SUCH_PATH.equals(fields.textOrNull("reason"))
                     ? foreign(response, NO_SUCH_PATH)
                     : of(response.status(), fields, response.retryAfter());
@@ -72,7 +79,7 @@ public record ApiProblem(
         }
     }
 
-    /** Reads the event with which a server ends a watch. */
+    /** Parses the error event with which a server ends a change stream. */
     public static ApiProblem of(ServerEvent event) throws IOException {
         ResponseFields fields = event.fields();
         return of((int) Math.min(fields.number("status", 500), 599), fields, null);
@@ -99,7 +106,10 @@ public record ApiProblem(
                 retryAfter);
     }
 
-    /** The message has the beginning of the body in one line, without control characters. */
+    /**
+     * Creates the problem for a response that is not a BlockDB error. Its message quotes the start of the body on one
+     * line, without control characters.
+     */
     private static ApiProblem foreign(ApiResponse response, @Nullable String reason) {
         byte[] body = response.body();
         String text = new String(body, 0, Math.min(body.length, EXCERPT_LENGTH), StandardCharsets.UTF_8)
@@ -110,27 +120,35 @@ public record ApiProblem(
                 response.status(), false, "HTTP", message, List.of(), -1, reason, -1, null, response.retryAfter());
     }
 
-    /** Whether a BlockDB server has answered that it has no such route. It may be of an older release. */
+    /** Returns whether a BlockDB server reports that it has no such route, as an older release may. */
     public boolean isUnknownRoute() {
         return NO_SUCH_PATH.equals(reason) || (ours && status == 405);
     }
 
-    /** Whether a BlockDB server says that it has no such entry. A missing route, ledger or moment has a reason. */
+    /**
+     * Returns whether a BlockDB server reports that the requested entry does not exist. A missing route, ledger or
+     * point in time does not count, and is recognised by its {@link #reason}.
+     */
     public boolean isAbsence() {
         return code() == ErrorCode.NOT_FOUND && reason == null;
     }
 
-    /** Whether the time that was asked for is in the future, or there is no such block. */
+    /**
+     * Returns whether the requested point in time does not exist: a future timestamp, or a block that the ledger lacks.
+     */
     public boolean isMissingMoment() {
         return NO_SUCH_MOMENT.equals(reason);
     }
 
-    /** Whether the request was certainly not carried out. A proxy may have passed it on, whatever its status says. */
+    /**
+     * Returns whether this error guarantees that the request was not executed. A proxy's error never does, because the
+     * proxy may have forwarded the request.
+     */
     boolean isCertain() {
         return isUnknownRoute() || (ours && (status < 500 || status == 503 || status == 507));
     }
 
-    /** The kind of the failure. */
+    /** Returns the error code for the error's name, or {@link ErrorCode#INTERNAL} for an unknown name. */
     public ErrorCode code() {
         return switch (error) {
             case "InvalidRequest" -> ErrorCode.INVALID;
@@ -152,12 +170,12 @@ public record ApiProblem(
         };
     }
 
-    /** Whether a proxy answers in place of a server that is down or too slow. */
+    /** Returns whether a proxy reports that its server is down or too slow (status 502 to 504). */
     public boolean isGatewayFailure() {
         return !ours && status >= 502 && status <= 504;
     }
 
-    /** Whether the server, or a proxy before it, cannot answer now but may soon. */
+    /** Returns whether the error, from the server or a proxy, is temporary, so that a retry may succeed. */
     public boolean isTransient() {
         return status == 408
                 || status == 429
@@ -166,12 +184,12 @@ public record ApiProblem(
                 || isTransactionBusy();
     }
 
-    /** Whether the server still works on an earlier request of a transaction. */
+    /** Returns whether the server is still processing an earlier request of the same transaction. */
     public boolean isTransactionBusy() {
         return "TRANSACTION_BUSY".equals(reason);
     }
 
-    /** Whether a transaction has ended without a commit. */
+    /** Returns whether the request's transaction has ended without committing. */
     public boolean isTransactionAborted() {
         return ABORTED.equals(reason) || "TRANSACTION_ENDED".equals(reason);
     }

@@ -14,21 +14,21 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An HTTP request, and whether it may be sent twice. Keys and values are always in base64.
+ * An HTTP request to the BlockDB API, and whether it is safe to send twice. Keys and values are always sent in base64.
  *
- * <p>Threading: one thread at a time. It does not change once it was sent.
+ * <p>Not thread-safe. A request is built by modifying it, and does not change once it has been sent.
  */
 public final class ApiRequest {
-    /** The media type of most answers. */
+    /** The media type of most responses, and the default of the {@code Accept} header. */
     public static final String JSON = "application/json";
 
-    /** What happens if a request arrives twice. */
+    /** The effect of a request that reaches the server twice, which determines whether it may be retried. */
     public enum Idempotency {
-        /** It changes nothing. */
+        /** The request writes nothing to the ledger, so it can always be retried. */
         READ,
-        /** It writes, and repeating it has no further effect. */
+        /** The request is an idempotent write: repeating it has no further effect. */
         SAFE_WRITE,
-        /** It may write twice, or undo what somebody has written in between. */
+        /** The request is not idempotent: a retry may write twice, or undo another caller's intervening write. */
         UNSAFE_WRITE
     }
 
@@ -62,12 +62,13 @@ public final class ApiRequest {
     }
 
     /**
-     * Appends a key to the path, and names its table. If a proxy could change the key, {@code _key} repeats it. A
-     * server of 0.3.0 ignores that parameter, so the caller must still compare the key of the answer.
+     * Appends a key to the path, and adds its table to the query. If a proxy could alter the key by merging slashes,
+     * the parameter {@code _key} repeats it. A server of release 0.3.0 ignores that parameter, so the caller must still
+     * check the key in the response.
      */
     ApiRequest key(TableName table, byte[] key) {
         if (hasAdjacentSlashes(key)) {
-            // Without escapes, both copies of the longest key fit into a request.
+            // Leave the key unescaped, so that both copies of the longest key fit into a request.
             path.append('/').append(base64(key));
             with("_key", Base64.getUrlEncoder().encodeToString(key));
         } else {
@@ -76,12 +77,20 @@ public final class ApiRequest {
         return with("encoding", "base64").with("table", table);
     }
 
-    /** Whether a key's path has slashes that a proxy may merge, even if they are escaped. No key in UTF-8 has. */
+    /**
+     * Returns whether a key's base64 would put adjacent slashes in the path, which a proxy may merge even if they are
+     * escaped. Never true for a key that is valid UTF-8.
+     */
     static boolean hasAdjacentSlashes(byte[] key) {
         return ("/" + base64(key)).contains("//");
     }
 
-    /** Appends a text to the path. A proxy may resolve dots, even escaped ones, and so call another route. */
+    /**
+     * Appends an escaped segment to the path.
+     *
+     * @throws IllegalArgumentException if the text contains {@code ../} as a path element, which a proxy may resolve to
+     *     another route even if it is escaped
+     */
     ApiRequest segment(String text) {
         if (("/" + text).contains("/../")) {
             throw new IllegalArgumentException("expected a name or an id, but '" + text + "' is a relative path");
@@ -90,7 +99,7 @@ public final class ApiRequest {
         return this;
     }
 
-    /** Adds a parameter, unless it is null or false. */
+    /** Adds a query parameter, unless its value is null or false. A byte array is sent in base64. */
     public ApiRequest with(String name, @Nullable Object value) {
         if (value != null && !value.equals(false)) {
             String text = value instanceof byte[] bytes ? base64(bytes) : value.toString();
@@ -102,13 +111,15 @@ public final class ApiRequest {
         return this;
     }
 
-    /** Adds the end user and the reference to the query. */
+    /** Adds the end user and reference of an author, if any, as query parameters. */
     ApiRequest with(Author onBehalfOf) {
         fields(onBehalfOf).forEach(this::with);
         return this;
     }
 
-    /** Adds the end user and the reference to a body. An older server refuses these fields. */
+    /**
+     * Writes the end user and reference of an author, if any, into a JSON body. An older server rejects these fields.
+     */
     static void write(JsonGenerator json, Author onBehalfOf) throws IOException {
         for (Map.Entry<String, String> field : fields(onBehalfOf).entrySet()) {
             json.writeStringField(field.getKey(), field.getValue());
@@ -130,19 +141,19 @@ public final class ApiRequest {
         return this;
     }
 
-    /** Sets the id of the last event that was received. */
+    /** Sets the {@code Last-Event-ID} header, after which an event stream resumes; null for none. */
     ApiRequest lastEventId(@Nullable String eventId) {
         lastEventId = eventId;
         return this;
     }
 
-    /** Sets the idempotency key. */
+    /** Sets the {@code Idempotency-Key} header; null for none. */
     ApiRequest named(@Nullable String key) {
         idempotencyKey = key;
         return this;
     }
 
-    /** Marks a request that may take very long. */
+    /** Marks this request as long-running, so that the command line does not apply its default timeout. */
     public ApiRequest slow() {
         slow = true;
         return this;
@@ -152,37 +163,46 @@ public final class ApiRequest {
         timeout = longest;
     }
 
-    /** The call that reads the fields of a success. */
+    /**
+     * Returns a call that sends this request, requires a JSON response that reports success, and passes its fields to
+     * the reader.
+     */
     public <T> ApiCall<T> reading(ApiCall.Reader<ResponseFields, T> reader) {
         return ApiCall.of(this, response -> reader.read(response.success()));
     }
 
-    /** The HTTP method. */
+    /** Returns the HTTP method. */
     public String method() {
         return method;
     }
 
-    /** The path and the query, encoded for the request line. */
+    /** Returns the path and query, percent-encoded for the request line. */
     public String path() {
         return path.toString();
     }
 
-    /** JSON, or null. */
+    /** Returns the JSON body, or null if the request has none. */
     public byte @Nullable [] body() {
         return body;
     }
 
-    /** The media type of the answer. */
+    /** Returns the value of the {@code Accept} header. */
     public String accept() {
         return accept;
     }
 
-    /** The headers, except the name of the program. */
+    /**
+     * Returns the request's headers, except {@code User-Agent} and those that the transport derives, such as
+     * {@code Host}.
+     *
+     * @param token the bearer token, or null to send none
+     */
     public Map<String, String> headers(@Nullable String token) {
         Map<String, String> headers = new HashMap<>();
         headers.put("Accept", accept);
         if (token != null) {
-            // A token from a file ends with a line feed. The JDK's own check would print the token in its message.
+            // Strip the newline of a token read from a file. Validate here, because the JDK's error would quote the
+            // token.
             headers.put("Authorization", "Bearer " + HttpSocket.checked("the token", token.strip()));
         }
         if (idempotencyKey != null) {
@@ -197,12 +217,12 @@ public final class ApiRequest {
         return headers;
     }
 
-    /** The key by which a server recognizes a repeated write, or null. */
+    /** Returns the idempotency key, by which a server recognises a retried write, or null if there is none. */
     public @Nullable String idempotencyKey() {
         return idempotencyKey;
     }
 
-    /** What happens if it arrives twice. */
+    /** Returns the request's idempotency, which determines whether it may be retried. */
     public Idempotency repeat() {
         return repeat;
     }
@@ -211,17 +231,17 @@ public final class ApiRequest {
         return repeat != Idempotency.READ;
     }
 
-    /** Whether it may take very long. */
+    /** Returns whether this request is marked as long-running. */
     public boolean isSlow() {
         return slow;
     }
 
-    /** How long one attempt may take; null if the transport decides. */
+    /** Returns the timeout of each attempt, or null to use the transport's default. */
     public @Nullable Duration timeout() {
         return timeout;
     }
 
-    /** The method and the path without the query, for messages. */
+    /** Returns the method and the path without the query, for error messages. */
     @Override
     public String toString() {
         int query = path.indexOf("?");
@@ -232,7 +252,10 @@ public final class ApiRequest {
         return Base64.getEncoder().encodeToString(bytes);
     }
 
-    /** Percent-encodes all but letters, digits, - and _. A dot could be read as a relative path. */
+    /**
+     * Percent-encodes everything but ASCII letters, digits, hyphens and underscores. Dots are encoded too, because they
+     * could be read as a relative path.
+     */
     private static String escaped(String text) {
         StringBuilder escaped = new StringBuilder();
         for (byte b : text.getBytes(StandardCharsets.UTF_8)) {
@@ -245,7 +268,11 @@ public final class ApiRequest {
         return escaped.toString();
     }
 
-    /** The same request about a moment: a height, a cut, a time, a {@link ReadPoint}, or null for the present. */
+    /**
+     * Sets the point in time to read at, and returns this request.
+     *
+     * @param moment a block height, a cross-shard snapshot, a timestamp, a {@link ReadPoint}, or null for the present
+     */
     ApiRequest at(@Nullable Object moment) {
         return moment instanceof ReadPoint point
                 ? with("at", point.text()).with("since_expired", point.sinceExpired())

@@ -11,12 +11,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A complete answer.
+ * An HTTP response whose body has been read completely.
  *
- * @param type its media type without parameters; empty if it has none
- * @param retryAfter how long the server asks to wait; null if it does not say
- * @param node the member that has answered; null if it does not say
- * @param leader the member that leads the ledger of a write; null unless that is another one
+ * @param type the media type without parameters; empty if the response has none
+ * @param retryAfter the value of {@code Retry-After}; null if there is none
+ * @param node the node id of the member that responded; null if it does not say
+ * @param leader for a write, the node id of the ledger's Raft leader; null unless that is another member than the one
+ *     that responded
  */
 public record ApiResponse(
         int status,
@@ -27,7 +28,11 @@ public record ApiResponse(
         @Nullable String leader) {
     private static final long LONGEST_WAIT_SECONDS = 365L * 24 * 3600;
 
-    /** An answer with its headers, which are looked up by name. */
+    /**
+     * Creates a response from its status, headers and body.
+     *
+     * @param headers returns a header's value by name, or null if it is absent
+     */
     public static ApiResponse of(int status, Function<String, @Nullable String> headers, byte[] body) {
         String retryAfter = headers.apply("Retry-After");
         Duration wait = retryAfter == null ? null : retryAfter(retryAfter, Instant.now());
@@ -40,12 +45,18 @@ public record ApiResponse(
                 headers.apply("X-BlockDB-Leader"));
     }
 
-    /** A {@code Content-Type} without its parameters. */
+    /**
+     * Returns the media type of a {@code Content-Type} header, in lower case and without parameters. Empty if the
+     * header is null.
+     */
     public static String mediaType(@Nullable String header) {
         return header == null ? "" : header.split(";", -1)[0].strip().toLowerCase(Locale.ROOT);
     }
 
-    /** Parses both forms of {@code Retry-After} (RFC 9110, 10.2.3). Returns null if it is missing or invalid. */
+    /**
+     * Parses a {@code Retry-After} header, either seconds or an HTTP date (RFC 9110, 10.2.3). Returns null if it is
+     * missing or invalid.
+     */
     public static @Nullable Duration retryAfter(@Nullable String header, Instant now) {
         String text = header == null ? "" : header.strip();
         if (text.matches("[0-9]{1,10}")) {
@@ -71,7 +82,7 @@ public record ApiResponse(
         return ResponseFields.parse(body);
     }
 
-    /** The fields, which must report a success. */
+    /** Parses the JSON body, and throws unless its field {@code success} is true. */
     ResponseFields success() throws IOException {
         ResponseFields fields = fields();
         if (!fields.isTrue("success")) {

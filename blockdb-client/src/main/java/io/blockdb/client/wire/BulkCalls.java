@@ -12,21 +12,22 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls that save round trips. A server may do only the first part of one. The result is empty if it lacks the route.
+ * Builds the API calls that write several batches, or read several keys, in one round trip. A server may process only a
+ * prefix of the items. Each result is empty if the server lacks the route.
  */
 public final class BulkCalls {
 
     private BulkCalls() {}
 
-    /** Writes that are carried out together or not at all. */
+    /** Writes that commit atomically, and the end user on whose behalf they are made. */
     public record Batch(List<Write> writes, Author onBehalfOf) {}
 
-    /** The entries of the first {@code count} keys. An absent key has none. */
+    /** The result of a lookup, which covers the first {@code count} requested keys. An absent key has no entry. */
     public record Found(List<Entry> entries, int count) {}
 
     /**
-     * Writes batches in order, and returns where each written one begins. A condition must keep the first from being
-     * repeated.
+     * Writes batches in order. The result has the first sequence number of each batch that was written. The call is
+     * retried without an idempotency key, so the first batch must have a condition that fails if it is repeated.
      */
     public static ApiCall<Optional<List<Long>>> batches(List<Batch> batches) {
         ApiRequest request = ApiRequest.post("/api/v1/batches", ApiRequest.Idempotency.SAFE_WRITE, json -> {
@@ -40,11 +41,15 @@ public final class BulkCalls {
             json.writeEndArray();
         });
         return request.reading(done -> done.items("sequence_numbers", Long.class))
-                .map(sequences -> sequences.subList(0, part(sequences.size(), batches)))
+                .map(sequences -> sequences.subList(0, checkedCount(sequences.size(), batches)))
                 .orEmptyIf(ApiProblem::isUnknownRoute);
     }
 
-    /** Reads distinct keys of a table, at a moment as in {@link EntryCalls}. */
+    /**
+     * Reads several distinct keys of one table.
+     *
+     * @param at the point in time, as in {@link EntryCalls}; null for the present
+     */
     public static ApiCall<Optional<Found>> lookup(TableName table, List<byte[]> keys, @Nullable Object at) {
         byte[] body = keys.stream()
                 .map(key -> '"' + ApiRequest.base64(key) + '"')
@@ -57,13 +62,13 @@ public final class BulkCalls {
                 .at(at)
                 .reading(page -> new Found(
                         PagedQuery.read(page, table, EntryDetail.VALUE, false).entries(),
-                        part(page.count("count"), keys)))
+                        checkedCount(page.count("count"), keys)))
                 .orEmptyIf(ApiProblem::isUnknownRoute);
     }
 
-    private static int part(long done, List<?> asked) throws IOException {
-        if (done < 1 || done > asked.size()) {
-            throw new IOException("expected 1 to " + asked.size() + " results, found " + done);
+    private static int checkedCount(long done, List<?> requested) throws IOException {
+        if (done < 1 || done > requested.size()) {
+            throw new IOException("expected 1 to " + requested.size() + " results, found " + done);
         }
         return (int) done;
     }

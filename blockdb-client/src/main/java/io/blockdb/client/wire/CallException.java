@@ -6,21 +6,24 @@ import java.net.URI;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** A call has failed. The Java client and the command line turn this into the exceptions of their users. */
+/**
+ * The failure of an API call, classified by how far the request got. The Java client and the command line convert it to
+ * their own exceptions.
+ */
 public final class CallException extends IOException implements ErrorCode.Source {
     private static final long serialVersionUID = 1L;
 
-    /** How the last attempt has ended. */
+    /** How the last attempt of a call failed. */
     public enum Kind {
-        /** Nothing was sent, and waiting does not help, as with a wrong certificate. */
+        /** The request was not sent, and a retry would not help, as with an untrusted certificate. */
         UNUSABLE,
-        /** Nothing was sent. */
+        /** The request was not sent because no connection could be opened, so a retry is safe. */
         NOT_SENT,
-        /** The request may have arrived, but no answer has. */
+        /** The request may have reached the server, but no response arrived. */
         UNANSWERED,
-        /** The answer does not follow the protocol. */
+        /** The response violates the protocol. */
         MALFORMED,
-        /** The answer has a status of 400 or more. */
+        /** The response has a status of 400 or above. */
         REFUSED
     }
 
@@ -29,7 +32,7 @@ public final class CallException extends IOException implements ErrorCode.Source
     private final transient @Nullable ApiProblem problem;
     private boolean inDoubt;
 
-    /** A failure without a refusal. */
+    /** Creates a failure that has no error response, such as a timeout. */
     public CallException(Kind kind, ApiRequest request, String message, @Nullable Throwable cause) {
         super(message, cause);
         this.kind = kind;
@@ -37,7 +40,7 @@ public final class CallException extends IOException implements ErrorCode.Source
         this.problem = null;
     }
 
-    /** The failure of an answer that is no success, or that comes from another program. */
+    /** Creates the failure for an error response, or for a response that does not come from BlockDB. */
     public CallException(ApiRequest request, URI server, ApiProblem problem) {
         super(message(ApiConnection.hostAndPort(server), problem));
         this.kind = problem.status() >= 400 ? Kind.REFUSED : Kind.MALFORMED;
@@ -45,42 +48,42 @@ public final class CallException extends IOException implements ErrorCode.Source
         this.problem = problem;
     }
 
-    private static String message(String place, ApiProblem problem) {
+    private static String message(String hostAndPort, ApiProblem problem) {
         if (problem.isGatewayFailure()) {
-            return place + " answers like a proxy that cannot reach its server (status " + problem.status() + ")";
+            return hostAndPort + " answers like a proxy that cannot reach its server (status " + problem.status() + ")";
         }
         if (!problem.ours()) {
-            return "the server at " + place + " is not a BlockDB server, or has another version (status "
+            return "the server at " + hostAndPort + " is not a BlockDB server, or has another version (status "
                     + problem.status() + ")";
         }
         return switch (problem.error()) {
-            case "Unauthorized" -> place + " requires authentication: " + problem.message();
-            case "Internal" -> "the server at " + place + " failed: " + problem.message();
+            case "Unauthorized" -> hostAndPort + " requires authentication: " + problem.message();
+            case "Internal" -> "the server at " + hostAndPort + " failed: " + problem.message();
             default -> problem.message();
         };
     }
 
-    /** How the last attempt has ended. */
+    /** Returns how the call's last attempt failed. */
     public Kind kind() {
         return kind;
     }
 
-    /** What was asked. */
+    /** Returns the request that failed. */
     public ApiRequest request() {
         return request;
     }
 
-    /** The answer, if it is no success or comes from another program; otherwise null. */
+    /** Returns the error response, or the response that did not come from BlockDB. Null for any other failure. */
     public @Nullable ApiProblem problem() {
         return problem;
     }
 
-    /** How long the server asks to wait; null if it does not say. */
+    /** Returns the error response's {@code Retry-After}, or null if there is none. */
     public @Nullable Duration retryAfter() {
         return problem == null ? null : problem.retryAfter();
     }
 
-    /** Whether it was a write that may have been carried out. */
+    /** Returns whether the call was a write that may have committed despite this failure. */
     public boolean isInDoubt() {
         return inDoubt;
     }
@@ -90,7 +93,10 @@ public final class CallException extends IOException implements ErrorCode.Source
         return this;
     }
 
-    /** Whether the last answer was a refusal with this code, whatever an earlier attempt has done. */
+    /**
+     * Returns whether the last response was an error with the given code. Unlike {@link #code}, this ignores whether an
+     * earlier attempt may have committed.
+     */
     boolean is(ErrorCode code) {
         return problem != null && problem.code() == code;
     }

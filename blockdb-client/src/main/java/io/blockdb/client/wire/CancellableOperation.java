@@ -6,9 +6,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls of one operation. They follow one another, and can be cancelled together.
+ * Sends the consecutive API calls that make up one client operation, and lets another thread cancel them as a whole.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 public final class CancellableOperation {
     private final ApiConnection connection;
@@ -17,18 +17,18 @@ public final class CancellableOperation {
     private volatile @Nullable CompletableFuture<?> exchange;
     private volatile boolean cancelled;
 
-    /** An operation that has sent nothing yet. */
+    /** Creates an operation that uses the connection's transport. */
     public CancellableOperation(ApiConnection connection) {
         this(connection, connection.transport());
     }
 
-    /** An operation whose requests go another way than the connection's usual one. */
+    /** Creates an operation that sends its requests through another transport than the connection's. */
     public CancellableOperation(ApiConnection connection, Transport transport) {
         this.connection = connection;
         this.transport = transport;
     }
 
-    /** Sends a call, and repeats it if that is safe and useful. The future fails with a {@link CallException}. */
+    /** Sends a call, and retries it if that is safe and may help. The future fails with a {@link CallException}. */
     public <T> CompletableFuture<T> send(ApiCall<T> call) {
         if (call.request().writes()) {
             write = call.request();
@@ -36,17 +36,17 @@ public final class CancellableOperation {
         return new RetryingCall<>(this, connection, call).start();
     }
 
-    /** The last request that writes, or null if there was none. */
+    /** Returns the last write request that this operation has started, or null if it has only read. */
     public @Nullable ApiRequest write() {
         return write;
     }
 
-    /** Ends the present attempt, and allows no further one. */
+    /** Aborts the current attempt, and prevents any further ones. */
     public void cancel() {
         cancelled = true;
-        CompletableFuture<?> present = exchange;
-        if (present != null) {
-            present.cancel(true);
+        CompletableFuture<?> current = exchange;
+        if (current != null) {
+            current.cancel(true);
         }
     }
 
@@ -58,7 +58,11 @@ public final class CancellableOperation {
         return transport;
     }
 
-    /** Makes one attempt. */
+    /**
+     * Sends a request once, so that {@link #cancel} can abort it.
+     *
+     * @throws CancellationException if the operation is already cancelled
+     */
     CompletableFuture<ApiResponse> exchange(URI server, ApiRequest request, @Nullable String token) {
         if (cancelled) {
             throw new CancellationException();

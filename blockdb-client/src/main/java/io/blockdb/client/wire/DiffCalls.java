@@ -30,8 +30,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls that list changes and activity. The position of a query for changes, and that of its page, is the server's
- * cursor in UTF-8.
+ * Builds the API calls for diffs, activity lists and recording gaps. In these calls, the position bytes of a
+ * {@link DiffQuery} or {@link DiffPage} hold the server's cursor in UTF-8.
  */
 public final class DiffCalls {
     private static final String NO_PROGRESS =
@@ -42,16 +42,20 @@ public final class DiffCalls {
     private DiffCalls() {}
 
     /**
-     * A page of the changes between two moments.
+     * Requests one page of the changes between two points in time.
      *
-     * @param usualLength whether the server chooses the length of the page
+     * @param from the start of the period; null for before the first entry
+     * @param usualLength whether to use the server's default page size instead of the query's limit
      */
     public static ApiCall<DiffResult> page(
             @Nullable ReadPoint from, ReadPoint to, DiffQuery query, boolean usualLength) {
         return page(from, to, query, usualLength, "cursor");
     }
 
-    /** As {@link #page}, but the cursor gives only the position. A server of 0.4.0 or older refuses that. */
+    /**
+     * Requests one page of changes with an untrusted cursor, which only says where to continue and cannot select a
+     * snapshot. A server of release 0.4.0 or older rejects such a cursor.
+     */
     public static ApiCall<DiffResult> untrustedPage(@Nullable ReadPoint from, ReadPoint to, DiffQuery query) {
         return page(from, to, query, false, PagedQuery.UNTRUSTED_CURSOR);
     }
@@ -78,30 +82,35 @@ public final class DiffCalls {
         for (String author : query.authors()) {
             request = request.with("author", author);
         }
-        return request.reading(answer ->
-                new DiffCalls().result(answer, cursor, totals, !query.where().isBlank()));
-    }
-
-    /** A page of activity up to a moment. A server takes at most one table and one author. */
-    public static ApiCall<ActivityResult> activity(ActivityRequest asked, ReadPoint to, boolean usualLength) {
-        return activity(asked, to, usualLength, "cursor");
+        return request.reading(response ->
+                new DiffCalls().result(response, cursor, totals, !query.where().isBlank()));
     }
 
     /**
-     * As {@link #activity}. A server of 0.4.0 or older refuses the cursor, because it would follow it out of the
-     * period.
+     * Requests one page of the entries written up to {@code to}. A server accepts at most one table and one author as
+     * filters.
+     *
+     * @param usualLength whether to use the server's default page size instead of the query's limit
      */
-    public static ApiCall<ActivityResult> untrustedActivity(ActivityRequest asked) {
-        return activity(asked, asked.to(), false, PagedQuery.UNTRUSTED_CURSOR);
+    public static ApiCall<ActivityResult> activity(ActivityRequest activityRequest, ReadPoint to, boolean usualLength) {
+        return activity(activityRequest, to, usualLength, "cursor");
+    }
+
+    /**
+     * Requests one page of entries with an untrusted cursor, which cannot reach outside the requested period. A server
+     * of release 0.4.0 or older cannot enforce that, and rejects such a cursor.
+     */
+    public static ApiCall<ActivityResult> untrustedActivity(ActivityRequest activityRequest) {
+        return activity(activityRequest, activityRequest.to(), false, PagedQuery.UNTRUSTED_CURSOR);
     }
 
     private static ApiCall<ActivityResult> activity(
-            ActivityRequest asked, ReadPoint to, boolean usualLength, String cursorParameter) {
-        ActivityQuery query = asked.query();
+            ActivityRequest activityRequest, ReadPoint to, boolean usualLength, String cursorParameter) {
+        ActivityQuery query = activityRequest.query();
         return ApiRequest.get("/api/v1/activity")
                 .with("encoding", "base64")
                 .with("table", query.tables() == null ? null : joined(query.tables()))
-                .with("from", start(asked.from()))
+                .with("from", start(activityRequest.from()))
                 .with("to", to.text())
                 .with("kind", joined(query.kinds()))
                 .with(
@@ -114,12 +123,12 @@ public final class DiffCalls {
                 .with("scope", query.scope() == ActivityQuery.Scope.RECORDS ? null : query.scope())
                 .with("keys_only", query.keysOnly())
                 .with("limit", usualLength ? null : Math.min(query.limit(), PagedQuery.PAGE_MAX))
-                .with(cursorParameter, asked.cursor())
-                .with("hide_bookkeeping", asked.hideBookkeeping() ? true : null)
-                .reading(answer -> new DiffCalls().activityResult(answer, asked.cursor()));
+                .with(cursorParameter, activityRequest.cursor())
+                .with("hide_bookkeeping", activityRequest.hideBookkeeping() ? true : null)
+                .reading(response -> new DiffCalls().activityResult(response, activityRequest.cursor()));
     }
 
-    /** The warnings of the breaks in a period. A server of 0.4.0 lacks this route. */
+    /** Requests a warning for each recording gap in a period. A server of release 0.4.0 lacks this route. */
     public static ApiCall<List<String>> breaks(@Nullable TableName table, @Nullable ReadPoint from, ReadPoint to) {
         ReadPoint.Keys keys = to.keys();
         return ApiRequest.get("/api/v1/breaks")
@@ -132,21 +141,24 @@ public final class DiffCalls {
                                 : keys.list().get(0))
                 .with("from", start(from))
                 .with("to", to.text())
-                .reading(answer -> answer.items("breaks", String.class));
+                .reading(response -> response.items("breaks", String.class));
     }
 
-    /** When any shard last may have lost blocks, in microseconds; 0 if none has. Whoever may read the table may ask. */
+    /**
+     * Requests the last time at which any shard may have lost blocks, in microseconds since the Unix epoch; 0 if none
+     * has. The caller needs read permission on the given table.
+     */
     public static ApiCall<Long> lastLoss(TableName table) {
-        return ApiRequest.get("/api/v1/breaks").with("table", table).reading(answer -> answer.count("last_loss"));
+        return ApiRequest.get("/api/v1/breaks").with("table", table).reading(response -> response.count("last_loss"));
     }
 
-    private ActivityResult activityResult(ResponseFields answer, @Nullable String cursor)
+    private ActivityResult activityResult(ResponseFields response, @Nullable String cursor)
             throws IOException, MalformedException {
-        String next = answer.has("cursor") ? answer.text("cursor") : null;
+        String next = response.has("cursor") ? response.text("cursor") : null;
         if (next != null && next.equals(cursor)) {
             throw new IOException(NO_PROGRESS);
         }
-        List<ActivityPage.Row> rows = answer.objects(
+        List<ActivityPage.Row> rows = response.objects(
                 "entries",
                 row -> new ActivityPage.Row(
                         row.text("ledger_id"),
@@ -157,21 +169,25 @@ public final class DiffCalls {
                                 ? row.text("reason")
                                 : row.has("description") ? row.text("description") : null));
         DiffTotals gaps = DiffTotals.NONE.withGaps(
-                answer.number("compared", 0), answer.objectsIfAny("gaps", PagedQuery.Page::gap));
+                response.number("compared", 0), response.objectsIfAny("gaps", PagedQuery.Page::gap));
         return new ActivityResult(
                 new ActivityPage(
-                        rows, answer.count("examined"), answer.count("remaining"), answer.number("reached", -1), gaps),
+                        rows,
+                        response.count("examined"),
+                        response.count("remaining"),
+                        response.number("reached", -1),
+                        gaps),
                 names,
                 next,
-                notes(answer),
-                answer.number("hidden", 0));
+                notes(response),
+                response.number("hidden", 0));
     }
 
-    private static SearchNotes notes(ResponseFields answer) throws IOException {
+    private static SearchNotes notes(ResponseFields response) throws IOException {
         return new SearchNotes(
                 List.of(),
-                answer.has("searched") ? answer.text("searched") : "",
-                answer.has("warnings") ? answer.items("warnings", String.class) : List.of());
+                response.has("searched") ? response.text("searched") : "",
+                response.has("warnings") ? response.items("warnings", String.class) : List.of());
     }
 
     private static @Nullable Object start(@Nullable ReadPoint from) {
@@ -186,26 +202,26 @@ public final class DiffCalls {
         return text.isEmpty() ? null : text;
     }
 
-    private DiffResult result(ResponseFields answer, byte @Nullable [] cursor, boolean totals, boolean filtered)
+    private DiffResult result(ResponseFields response, byte @Nullable [] cursor, boolean totals, boolean filtered)
             throws IOException, MalformedException {
-        byte[] next = answer.has("cursor") ? answer.text("cursor").getBytes(UTF_8) : null;
+        byte[] next = response.has("cursor") ? response.text("cursor").getBytes(UTF_8) : null;
         if (next != null && Arrays.equals(next, cursor)) {
             throw new IOException(NO_PROGRESS);
         }
         DiffPage page = new DiffPage(
-                answer.objects("changes", this::change),
-                (totals ? totals(answer.object("totals")) : DiffTotals.NONE)
+                response.objects("changes", this::change),
+                (totals ? totals(response.object("totals")) : DiffTotals.NONE)
                         .withGaps(
-                                filtered ? answer.number("compared", -1) : 0,
-                                answer.objectsIfAny("gaps", PagedQuery.Page::gap)),
+                                filtered ? response.number("compared", -1) : 0,
+                                response.objectsIfAny("gaps", PagedQuery.Page::gap)),
                 next,
-                answer.count("examined"));
+                response.count("examined"));
         return new DiffResult(
-                answer.has("from") ? moment(answer.object("from")) : null,
-                moment(answer.object("to")),
+                response.has("from") ? moment(response.object("from")) : null,
+                moment(response.object("to")),
                 page,
                 names,
-                notes(answer));
+                notes(response));
     }
 
     private static DatedCut moment(ResponseFields moment) throws IOException {

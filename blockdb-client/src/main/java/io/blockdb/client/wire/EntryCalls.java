@@ -22,24 +22,29 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The calls that read entries. Their {@code at} is a height, a cut or a time as a text, or null for the present. */
+/**
+ * Builds the API calls that read entries and list tables. Their parameter {@code at} is the point in time to read: a
+ * block height, a cross-shard snapshot, a timestamp, or null for the present.
+ */
 public final class EntryCalls {
     private EntryCalls() {}
 
     /**
-     * The tables of a moment.
+     * The database's tables at a point in time.
      *
-     * @param cut the moment; null if the database has no block
-     * @param entries the number of its entries
+     * @param cut the snapshot that was read; null if the database has no blocks
+     * @param entries the number of entries in that snapshot
+     * @param rules the tables' constraints, and whether tables are created implicitly
      */
     public record Tables(
             List<StoreSnapshot.Table> tables, @Nullable Cut cut, long entries, TableRules rules) {}
 
     /**
-     * An entry that a watch delivers.
+     * An entry delivered by a change stream.
      *
-     * @param entry it, without its block. Its ledger is empty without shards
-     * @param batchEnd whether the watch gets no later entry of its batch; null if the server does not say
+     * @param entry the entry, without its block reference. Its ledger id is empty if the database has no shards
+     * @param batchEnd whether this is the last entry of its batch that the stream delivers; null if the server does not
+     *     say
      */
     public record WatchedEntry(
             Entry entry,
@@ -48,7 +53,10 @@ public final class EntryCalls {
             String author,
             @Nullable Boolean batchEnd) {}
 
-    /** The newest entry of a key. The server refuses if the key is absent, or if its value was erased. */
+    /**
+     * Requests the newest entry of a key. The server responds with an error if the key is absent, or if its value was
+     * erased.
+     */
     public static ApiCall<Entry> get(TableName table, byte[] key, @Nullable Object at, EntryDetail detail) {
         return ApiRequest.get("/api/v1/get")
                 .key(table, key)
@@ -56,7 +64,7 @@ public final class EntryCalls {
                 .reading(found -> found(found, table, key, found.count("sequence_number"), detail));
     }
 
-    /** Reads the answer to a get, which must be about the key that was asked for. */
+    /** Parses the response to a get, and checks that it is for the requested table and key. */
     static Entry found(ResponseFields found, TableName table, byte[] key, long sequence, EntryDetail detail)
             throws IOException {
         if (!table.toString().equals(found.text("table")) || !Arrays.equals(key, found.bytes("key"))) {
@@ -65,13 +73,19 @@ public final class EntryCalls {
         return entry(found, table, key, sequence, "", detail);
     }
 
-    /** A page of the revisions of a key, oldest first. The server refuses if the key was never written. */
+    /**
+     * Requests one page of a key's revisions, oldest first. The server responds with an error if the key was never
+     * written.
+     */
     public static ApiCall<PagedQuery.Page> history(
             TableName table, byte[] key, @Nullable String cursor, @Nullable Integer limit) {
         return history(table, key, false, cursor, limit);
     }
 
-    /** The same, with {@code reverse} the newest first. A server of 0.3.0 or older refuses that. */
+    /**
+     * Requests one page of a key's revisions, newest first if {@code reverse} is set. A server of release 0.3.0 or
+     * older rejects {@code reverse}.
+     */
     public static ApiCall<PagedQuery.Page> history(
             TableName table, byte[] key, boolean reverse, @Nullable String cursor, @Nullable Integer limit) {
         ApiRequest request = ApiRequest.get("/api/v1/history")
@@ -93,7 +107,7 @@ public final class EntryCalls {
         });
     }
 
-    /** The tables, sorted by name. */
+    /** Lists the tables, sorted by name, and optionally their sizes. */
     public static ApiCall<Tables> tables(@Nullable Object at, boolean sizes) {
         return ApiRequest.get("/api/v1/tables")
                 .with("at", at)
@@ -120,14 +134,14 @@ public final class EntryCalls {
                 table.has("proved") && table.isTrue("proved"));
     }
 
-    /** Reads the retention rule of a table. */
+    /** Parses the retention rule from a table's JSON object. */
     public static RetentionRule retention(ResponseFields table) throws IOException {
         return new RetentionRule(
                 RetentionRule.period(table.text("keep", "off")),
                 RetentionRule.period(table.text("erase_after", "off")));
     }
 
-    /** Reads the properties of a table. */
+    /** Parses a table's name, policy and flags from its JSON object. */
     public static TableInfo tableInfo(ResponseFields table) throws IOException {
         return new TableInfo(
                 TableName.of(table.text("name")),
@@ -137,12 +151,12 @@ public final class EntryCalls {
     }
 
     /**
-     * The request for the events of new entries.
+     * Builds the request that opens a change stream of server-sent events.
      *
-     * @param table a table, or {@code *} for all except system tables
-     * @param ledger the only ledger, or null for all
-     * @param from the first sequence, or null to begin now
-     * @param lastEventId the event after which to go on, or null. It takes the place of {@code from}
+     * @param table the table's name, or {@code *} for all tables except system tables
+     * @param ledger the id of the only ledger to watch, or null for all shards
+     * @param from the first sequence number, inclusive, or null to start with the next write
+     * @param lastEventId the id of the event after which to resume, or null. It takes precedence over {@code from}
      */
     public static ApiRequest watch(
             String table,
@@ -164,7 +178,10 @@ public final class EntryCalls {
                 .accepting("text/event-stream");
     }
 
-    /** As {@link #watch}, for the entries of several tables with their values. */
+    /**
+     * Builds the request that opens one change stream for several tables, with values. The other parameters are as in
+     * {@link #watch}.
+     */
     public static ApiRequest watchTables(List<TableName> tables, @Nullable Long from, @Nullable String lastEventId) {
         ApiRequest request = ApiRequest.get("/api/v1/watch");
         tables.forEach(table -> request.with("tables", table));
@@ -174,7 +191,7 @@ public final class EntryCalls {
                 .accepting("text/event-stream");
     }
 
-    /** Reads an event of the type {@code entry}. */
+    /** Parses a change stream's event of type {@code entry}. */
     public static WatchedEntry watched(ServerEvent event) throws IOException {
         try {
             ResponseFields fields = event.fields();
@@ -191,10 +208,10 @@ public final class EntryCalls {
     }
 
     /**
-     * Reads an entry. An older server names no author.
+     * Parses an entry from its JSON object. The author is null if the server is too old to send it.
      *
-     * @param sequence -1 if a transaction has yet to commit it
-     * @param ledger its ledger, unless it names one
+     * @param sequence the entry's sequence number; -1 for an uncommitted write of a transaction
+     * @param ledger the ledger id to use if the object has none
      */
     static Entry entry(
             ResponseFields fields, TableName table, byte[] key, long sequence, String ledger, EntryDetail detail)
@@ -221,7 +238,7 @@ public final class EntryCalls {
         return new BlockRef(fields.count("height"), Hash.parse(fields.text("block_hash")), fields.count("timestamp"));
     }
 
-    /** The moment that a listing has read; null if it names none. */
+    /** Parses the snapshot that a listing was read from, or returns null if the response names none. */
     static @Nullable Cut cut(ResponseFields listing) throws IOException {
         List<Long> heights = new ArrayList<>();
         if (listing.has("cut")) {

@@ -10,33 +10,35 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls that list the erasures of one ledger.
+ * Builds the API calls that list the erasures of one ledger.
  *
- * @param ledger null for a server without shards
+ * @param ledger the ledger; null for a database without shards
+ * @param pendingOnly whether to list only the erasures whose bytes have not been removed yet
  */
 public record ErasureList(@Nullable LedgerId ledger, boolean pendingOnly) {
     private static final int LIMIT = 1_000;
 
     /**
-     * A part of the list.
+     * One page of erasures.
      *
-     * @param cursor requests the next part; null if this is the last one
+     * @param cursor the cursor for the next page; null on the last page
      */
     public record Page(List<Erasure> erasures, @Nullable String cursor) {}
 
     /**
-     * The first page. Empty if the server has no pages, as up to release 0.3.0: ask for the {@link #whole} list then.
+     * Requests the first page of erasures. The result is empty if the server cannot paginate, as up to release 0.3.0,
+     * in which case use {@link #whole}.
      */
     public ApiCall<Optional<Page>> first() {
         return call(LIMIT, null).orEmpty(ErrorCode.INVALID);
     }
 
-    /** A later page. */
+    /** Requests the page of erasures that follows a cursor. */
     public ApiCall<Page> next(String cursor) {
         return call(LIMIT, cursor);
     }
 
-    /** All erasures in one page. */
+    /** Requests all erasures in one response, for a server that cannot paginate. */
     public ApiCall<Page> whole() {
         return call(null, null);
     }

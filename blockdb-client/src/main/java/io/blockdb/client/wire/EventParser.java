@@ -7,10 +7,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 
 /**
- * Parses a stream of server-sent events (WHATWG HTML, 9.2.6), in pieces of any size. Lines end with CR, LF or both.
- * Data after the last blank line is not an event.
+ * An incremental parser of server-sent events (WHATWG HTML, 9.2.6), which accepts the stream in chunks of any size.
+ * Lines end with CR, LF or CRLF. An event is emitted only once its terminating blank line has arrived.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class EventParser {
     private static final int BYTE_ORDER_MARK = 0xfeff;
@@ -23,24 +23,28 @@ public final class EventParser {
     private String id = "";
     private boolean hasData;
     private boolean hasId;
-    private boolean afterReturn;
-    private boolean atBegin = true;
+    private boolean afterCarriageReturn;
+    private boolean atStreamStart = true;
 
-    /** @param lengthMax the longest line, and the longest data of an event */
+    /**
+     * Creates a parser that passes each complete event to a consumer.
+     *
+     * @param lengthMax the maximum length of a line in bytes, and of an event's data in characters
+     */
     public EventParser(int lengthMax, Consumer<ServerEvent> events) {
         this.lengthMax = lengthMax;
         this.events = events;
     }
 
-    /** Parses the next piece. */
+    /** Consumes the next chunk of the stream, and emits the events that it completes. */
     public void accept(ByteBuffer piece) throws IOException {
         while (piece.hasRemaining()) {
             byte next = piece.get();
-            if (next == '\n' && afterReturn) {
-                afterReturn = false;
+            if (next == '\n' && afterCarriageReturn) {
+                afterCarriageReturn = false;
                 continue;
             }
-            afterReturn = next == '\r';
+            afterCarriageReturn = next == '\r';
             if (next == '\n' || next == '\r') {
                 endOfLine();
             } else {
@@ -59,10 +63,10 @@ public final class EventParser {
     private void endOfLine() throws IOException {
         String text = line.toString(StandardCharsets.UTF_8);
         line.reset();
-        if (atBegin && !text.isEmpty() && text.charAt(0) == BYTE_ORDER_MARK) {
+        if (atStreamStart && !text.isEmpty() && text.charAt(0) == BYTE_ORDER_MARK) {
             text = text.substring(1);
         }
-        atBegin = false;
+        atStreamStart = false;
         if (text.isEmpty()) {
             endOfEvent();
             return;
@@ -84,7 +88,7 @@ public final class EventParser {
                 }
             }
             default -> {
-                // A comment (which starts with a colon), retry, or a field of a later version.
+                // Ignore comments (which start with a colon), the retry field, and fields of later releases.
             }
         }
     }

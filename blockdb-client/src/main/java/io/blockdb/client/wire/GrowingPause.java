@@ -4,10 +4,11 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pause before the next attempt. It doubles each time, up to two seconds. Half of it is random, so that clients
- * which failed together do not return together. It is never shorter than the server asks for.
+ * Exponential backoff with jitter. The base pause starts at 50 ms, and doubles up to two seconds. The actual pause is a
+ * random 50 to 100 % of it, so that clients which failed together do not retry together. It is never shorter than the
+ * server's {@code Retry-After}.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class GrowingPause {
     private static final long FIRST_NANOS = 50_000_000;
@@ -15,15 +16,15 @@ public final class GrowingPause {
 
     private long nanos = FIRST_NANOS;
 
-    /** Starts again with the shortest pause, after a success. */
+    /** Resets the backoff to its shortest pause. */
     public void reset() {
         nanos = FIRST_NANOS;
     }
 
     /**
-     * Returns how long to wait now.
+     * Returns the pause before the next attempt, and doubles the base for the one after.
      *
-     * @param atLeast what the server asked for
+     * @param atLeast the server's {@code Retry-After}, or null if it sent none
      * @param jitter a random number from 0 to 1
      */
     public Duration next(@Nullable Duration atLeast, double jitter) {

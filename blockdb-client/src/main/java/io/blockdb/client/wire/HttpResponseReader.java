@@ -14,13 +14,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the answers of one connection, as RFC 9112 frames them. It limits every length, so a server cannot make this
- * program run out of memory.
+ * Parses the HTTP/1.1 responses on one connection (RFC 9112). It limits the size of everything that it buffers, so that
+ * a server cannot exhaust the client's heap.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class HttpResponseReader {
-    /** The most bytes of the lines before a body, or between two of its chunks. */
+    /**
+     * The maximum size in bytes of a response's status line and headers together, and of the lines between two chunks
+     * of its body.
+     */
     static final int LINES_MAX = 64 << 10;
 
     private static final Pattern STATUS = Pattern.compile("HTTP/1\\.([01]) ([1-5][0-9][0-9])(?: .*)?", Pattern.DOTALL);
@@ -35,28 +38,37 @@ final class HttpResponseReader {
     private boolean persistent;
     private Map<String, String> headers = Map.of();
 
-    /** @param lengthMax the most bytes of a body */
+    /**
+     * Creates a reader for a connection's input stream.
+     *
+     * @param lengthMax the maximum size of a buffered response body, in bytes
+     */
     HttpResponseReader(InputStream in, int lengthMax) {
         this.in = in;
         this.lengthMax = lengthMax;
     }
 
-    /** Reads the next answer. */
+    /** Reads the next response, including its whole body. */
     ApiResponse read() throws IOException {
-        return whole(readHead());
+        return readBody(readHead());
     }
 
-    /** Reads the next answer, or only its head if it is a success of a media type. Returns null then. */
+    /**
+     * Reads the next response, unless it has status 200 and the given media type. In that case, reads only the headers
+     * and returns null, so that {@link #copyBody} can stream the body.
+     */
     @Nullable
     ApiResponse readUnlessStream(String type) throws IOException {
         int status = readHead();
         return status == 200
                         && ApiResponse.mediaType(headers.get("content-type")).equals(type)
                 ? null
-                : whole(status);
+                : readBody(status);
     }
 
-    /** Reads the headers of the next answer, and returns its status. It skips interim answers. */
+    /**
+     * Reads the status line and headers of the next response, and returns its status. Skips interim (1xx) responses.
+     */
     private int readHead() throws IOException {
         lineBytesLeft = LINES_MAX;
         for (; ; ) {
@@ -76,7 +88,7 @@ final class HttpResponseReader {
         }
     }
 
-    private ApiResponse whole(int status) throws IOException {
+    private ApiResponse readBody(int status) throws IOException {
         ByteArrayOutputStream body = new ByteArrayOutputStream(256);
         if (status != 204 && status != 304) {
             copyBody(body::write, lengthMax);
@@ -85,12 +97,18 @@ final class HttpResponseReader {
         return ApiResponse.of(status, name -> head.get(name.toLowerCase(Locale.ROOT)), body.toByteArray());
     }
 
-    /** Whether the connection can carry another request after the last answer. */
+    /**
+     * Returns whether the connection can be reused: the last response allows keep-alive, and no unread bytes are
+     * buffered.
+     */
     boolean isReusable() {
         return persistent && position == end;
     }
 
-    /** The headers by their names in lower case. The values of a repeated header are joined with commas. */
+    /**
+     * Reads header lines up to the next blank line, and returns them by lower-case name. Different values of a repeated
+     * header are joined with commas.
+     */
     private Map<String, String> headers() throws IOException {
         Map<String, String> found = new HashMap<>();
         for (String line = line(); !line.isEmpty(); line = line()) {
@@ -106,7 +124,7 @@ final class HttpResponseReader {
         return found;
     }
 
-    /** Passes on the body of the answer whose head was read last, however long it is. */
+    /** Streams the body of the response whose headers were read last to a sink, without a size limit. */
     void copyBody(HttpSocket.BodySink body) throws IOException {
         copyBody(body, Long.MAX_VALUE);
     }
@@ -166,7 +184,7 @@ final class HttpResponseReader {
         }
     }
 
-    /** The next line, without its end. */
+    /** Reads the next line, and returns it without its terminator. */
     private String line() throws IOException {
         StringBuilder line = new StringBuilder();
         for (boolean ended = false; !ended; ) {

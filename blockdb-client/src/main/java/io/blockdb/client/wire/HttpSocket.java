@@ -21,24 +21,27 @@ import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection that carries requests of HTTP/1.1, one after the other, and blocks its thread. An interrupt closes it.
+ * A blocking HTTP/1.1 connection, which sends one request at a time. Interrupting the thread that uses it closes it.
  *
- * <p>Threading: one thread at a time. Any thread may {@link #close} it.
+ * <p>Not thread-safe, except that any thread may call {@link #close}.
  */
 public final class HttpSocket {
-    /** The JDK copies each write into a buffer outside the heap, and keeps that buffer for the thread. */
+    /**
+     * The maximum number of body bytes per socket write. The JDK copies each write into an off-heap buffer, which it
+     * then caches for the thread.
+     */
     private static final int WRITE_MAX = 64 << 10;
 
     /**
-     * How sockets are opened and used.
+     * The settings for opening and using connections.
      *
-     * @param tls null for the JVM's default, which is then loaded only for a server with TLS
-     * @param answerLengthMax the most bytes of a body that is not streamed
-     * @param agent the value of the header {@code User-Agent}
+     * @param tls the factory for TLS sockets; null for the JVM's default, which is then loaded only for an HTTPS server
+     * @param answerLengthMax the maximum size in bytes of a response body that is not streamed
+     * @param agent the value of the {@code User-Agent} header
      */
     public record Options(@Nullable SSLSocketFactory tls, Duration connectTimeout, int answerLengthMax, String agent) {}
 
-    /** Receives the body of an answer as it arrives. The array is used again for the next piece. */
+    /** Receives a response body in chunks as it arrives. The array is reused for the next chunk. */
     public interface BodySink {
         void accept(byte[] bytes, int offset, int length) throws IOException;
     }
@@ -48,7 +51,7 @@ public final class HttpSocket {
     private final Socket socket;
     private final SocketChannel channel;
     private final OutputStream out;
-    private final HttpResponseReader answers;
+    private final HttpResponseReader responses;
 
     private HttpSocket(URI server, SocketChannel channel, Socket socket, Options options) throws IOException {
         this.agent = options.agent();
@@ -56,14 +59,15 @@ public final class HttpSocket {
         this.server = URI.create(server.toASCIIString());
         this.channel = channel;
         this.out = socket.getOutputStream();
-        this.answers = new HttpResponseReader(socket.getInputStream(), options.answerLengthMax());
+        this.responses = new HttpResponseReader(socket.getInputStream(), options.answerLengthMax());
     }
 
     /**
-     * Connects a new channel. The caller closes the channel if that fails.
+     * Connects an unconnected channel to a server, with a TLS handshake for HTTPS. The caller must close the channel if
+     * this fails.
      *
-     * @throws SSLException if the server's TLS is not accepted
-     * @throws ConnectException for any other failure
+     * @throws SSLException if the TLS handshake fails, for example because the certificate is not trusted
+     * @throws ConnectException for any other failure, including a connection that is closed during the handshake
      */
     static HttpSocket connect(SocketChannel channel, URI server, Options options) throws IOException {
         boolean secure = "https".equalsIgnoreCase(server.getScheme());
@@ -75,33 +79,33 @@ public final class HttpSocket {
             socket.setTcpNoDelay(true);
             socket.connect(new InetSocketAddress(server.getHost(), port), millis);
             if (secure) {
-                socket = secured(socket, server.getHost(), options.tls(), millis);
+                socket = startTls(socket, server.getHost(), options.tls(), millis);
             }
             return new HttpSocket(server, channel, socket, options);
         } catch (ConnectException e) {
             throw e;
         } catch (SSLException e) {
-            // A balancer accepts connections and closes them while its member is down.
+            // A load balancer whose backend is down accepts and then closes connections. That is not a TLS error.
             throw e.getCause() instanceof EOFException || e.getCause() instanceof SocketException ? notConnected(e) : e;
         } catch (IOException e) {
             throw notConnected(e);
         }
     }
 
-    /** The failure that tells that nothing was sent. */
+    /** Wraps an I/O failure in a {@link ConnectException}, which tells the retry logic that no request was sent. */
     public static ConnectException notConnected(IOException cause) {
         ConnectException failure = new ConnectException(cause.toString());
         failure.initCause(cause);
         return failure;
     }
 
-    private static Socket secured(Socket plain, String host, @Nullable SSLSocketFactory tls, int millis)
+    private static Socket startTls(Socket plain, String host, @Nullable SSLSocketFactory tls, int millis)
             throws IOException {
         String name = host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
         SSLSocketFactory factory = tls != null ? tls : (SSLSocketFactory) SSLSocketFactory.getDefault();
         SSLSocket socket = (SSLSocket) factory.createSocket(plain, name, plain.getPort(), true);
         SSLParameters parameters = socket.getSSLParameters();
-        // Without this, any trusted certificate would do, whatever host it names.
+        // Enable host name verification. Without it, any trusted certificate would be accepted for any host.
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
         socket.setSSLParameters(parameters);
         socket.setSoTimeout(millis);
@@ -110,14 +114,14 @@ public final class HttpSocket {
         return socket;
     }
 
-    /** Sends a request and reads its answer. */
+    /** Sends a request, and blocks until its whole response has been read. */
     public ApiResponse exchange(ApiRequest request, @Nullable String token) throws IOException {
         try {
             write(request, token);
         } catch (IOException unsent) {
-            // A server may refuse a large request, and close the connection without reading the rest.
+            // A server may reject a large request and close the connection early, so try to read its response.
             try {
-                return answers.read();
+                return responses.read();
             } catch (IOException e) {
                 unsent.addSuppressed(e);
                 throw unsent;
@@ -125,26 +129,26 @@ public final class HttpSocket {
                 close();
             }
         }
-        return answers.read();
+        return responses.read();
     }
 
     /**
-     * Sends a request whose answer may never end, and waits until the answer begins.
+     * Sends a request for a possibly endless stream, and waits for the response's headers.
      *
-     * @return the whole answer if it is not the stream that the request accepts. Otherwise null, and
-     *     {@link #readStream} reads the body
+     * @return null if the response is the requested stream, whose body {@link #readStream} then reads. Otherwise the
+     *     whole response, such as an error
      */
     public @Nullable ApiResponse beginStream(ApiRequest request, @Nullable String token) throws IOException {
         write(request, token);
-        return answers.readUnlessStream(request.accept());
+        return responses.readUnlessStream(request.accept());
     }
 
-    /** Reads the body after {@link #beginStream}, until it ends. */
+    /** Passes the body of the stream that {@link #beginStream} has opened to a sink, and blocks until it ends. */
     public void readStream(BodySink sink) throws IOException {
-        answers.copyBody(sink);
+        responses.copyBody(sink);
     }
 
-    /** Makes a read fail after a silence of the server. With 0 it waits for ever. */
+    /** Sets how long a read may wait for data from the server before it fails; 0 means no limit. */
     public void setReadTimeout(int millis) throws IOException {
         socket.setSoTimeout(millis);
     }
@@ -152,7 +156,7 @@ public final class HttpSocket {
     private void write(ApiRequest request, @Nullable String token) throws IOException {
         byte[] body = Objects.requireNonNullElse(request.body(), new byte[0]);
         byte[] head = head(request, token, body.length);
-        // A small request goes in one packet.
+        // Send the headers and the start of the body in one write, so that a small request takes one packet.
         int sent = Math.min(body.length, WRITE_MAX);
         byte[] first = Arrays.copyOf(head, head.length + sent);
         System.arraycopy(body, 0, first, head.length, sent);
@@ -181,7 +185,10 @@ public final class HttpSocket {
         return head.append("\r\n\r\n").toString().getBytes(StandardCharsets.ISO_8859_1);
     }
 
-    /** A line break would begin another header. The message leaves the text out, because it may be a token. */
+    /**
+     * Checks that a string is safe in a request line or header, where a line break would inject another header, and
+     * returns it. The error message omits the string, which may be a token.
+     */
     static String checked(String what, String text) {
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
@@ -193,12 +200,15 @@ public final class HttpSocket {
         return text;
     }
 
-    /** Whether the last answer allows another request. */
+    /** Returns whether the connection is open, and its last response allows keep-alive. */
     boolean isReusable() {
-        return channel.isOpen() && answers.isReusable();
+        return channel.isOpen() && responses.isReusable();
     }
 
-    /** Whether the server has neither closed the idle connection nor sent anything. */
+    /**
+     * Returns whether an idle connection is still usable: the server has neither closed it nor sent unexpected data.
+     * Does not block.
+     */
     boolean isQuiet() {
         try {
             channel.configureBlocking(false);
@@ -210,7 +220,7 @@ public final class HttpSocket {
         }
     }
 
-    /** Ends a read or write of another thread at once. */
+    /** Closes the connection, which immediately aborts another thread's read or write. */
     public void close() {
         close(channel);
     }
@@ -219,7 +229,7 @@ public final class HttpSocket {
         try {
             channel.close();
         } catch (IOException ignored) {
-            // The descriptor is gone anyway, and no answer depends on it.
+            // The file descriptor is released anyway, and no response depends on the close.
         }
     }
 }

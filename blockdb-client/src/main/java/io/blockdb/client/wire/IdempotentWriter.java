@@ -21,36 +21,39 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends writes so that they are safe to repeat. Puts to write-once tables are so by themselves. Any other write gets an
- * idempotency key, which adds an entry to the ledger.
+ * Sends writes so that they are safe to retry. Plain puts to write-once tables are idempotent by themselves. Every
+ * other write gets an idempotency key, which costs an additional ledger entry.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 public final class IdempotentWriter {
-    /** The policy of a table never changes. A table that does not exist yet may still get either one. */
+    /**
+     * A cache of the policies of existing tables, which never change. A table that does not exist yet is not cached,
+     * because it could still get either policy.
+     */
     private final Map<TableName, TablePolicy> policies = new ConcurrentHashMap<>();
 
     private volatile boolean mayList = true;
 
-    /** A writer that knows only the table {@code default}. */
+    /** Creates a writer that initially has only the policy of the table {@code default}. */
     public IdempotentWriter() {
         policies.put(TableName.DEFAULT, TablePolicy.WRITE_ONCE);
     }
 
-    /** Remembers the policy of a table that exists. */
+    /** Caches the policy of an existing table. */
     public void learn(TableName table, TablePolicy policy) {
         policies.put(table, policy);
     }
 
     /**
-     * The call that writes all or nothing.
+     * Builds the call that commits writes atomically, using the put, delete or batch route.
      *
-     * @param asBatch whether even a single write goes as a batch, whose refusal names the operation
+     * @param asBatch whether to use the batch route even for a single write, so that a rejection names the operation
      */
     public static ApiCall<WriteResult> call(List<Write> writes, Author onBehalfOf, boolean asBatch) {
         Write first = writes.get(0);
         ApiRequest request;
-        // A proxy could turn this key in a path into another one. A batch has its keys in the body.
+        // A proxy could alter this key in a delete's URL path by merging slashes. A batch has its keys in the body.
         boolean unsafeInPath = first.value() == null && ApiRequest.hasAdjacentSlashes(first.key());
         if (asBatch || unsafeInPath || writes.size() > 1 || first.expected() != null) {
             request = ApiRequest.post("/api/v1/batch", ApiRequest.Idempotency.SAFE_WRITE, json -> {
@@ -85,7 +88,10 @@ public final class IdempotentWriter {
         json.writeEndArray();
     }
 
-    /** Reads where entries were written. A batch has their sequences in its results. */
+    /**
+     * Parses the position of a write from its response. For a batch, the first sequence number is taken from the array
+     * of results.
+     */
     static WriteResult written(ResponseFields done, int entries) throws IOException, MalformedException {
         List<ResponseFields> results = done.objectsIfAny("results", result -> result);
         long sequence = (results.isEmpty() ? done : results.get(0)).count("sequence_number");
@@ -103,9 +109,10 @@ public final class IdempotentWriter {
     }
 
     /**
-     * Sends the {@link #call} of some writes.
+     * Sends a write, with an idempotency key if it needs one.
      *
-     * @param key an idempotency key, or null to make one if it is needed
+     * @param call the result of {@link #call} for {@code writes}
+     * @param key the idempotency key, or null to generate one if needed
      */
     public <T> CompletableFuture<T> send(
             CancellableOperation operation, ApiCall<T> call, List<Write> writes, @Nullable String key) {
@@ -114,17 +121,21 @@ public final class IdempotentWriter {
                     call.request().named(needed ? operation.transport().newIdempotencyKey() : key);
                     return operation.send(call);
                 })
-                .exceptionallyCompose(failure -> decided(operation, fitting(Task.cause(failure), writes), writes));
+                .exceptionallyCompose(failure ->
+                        resolveDuplicateKey(operation, checkRejectedOperations(Task.cause(failure), writes), writes));
     }
 
-    /** A refusal of an operation that was not sent is about another request, so it says nothing about this one. */
-    private static Throwable fitting(Throwable failure, List<Write> writes) {
-        if (failure instanceof CallException refusal && refusal.problem() != null) {
-            for (int number : refusal.problem().operations()) {
+    /**
+     * Checks that a rejection names only operations that were sent, and returns the failure to report. Otherwise the
+     * response must be for another request, so the outcome of this write is unknown.
+     */
+    private static Throwable checkRejectedOperations(Throwable failure, List<Write> writes) {
+        if (failure instanceof CallException rejection && rejection.problem() != null) {
+            for (int number : rejection.problem().operations()) {
                 if (number < 0 || number >= writes.size()) {
                     String message = "the server refuses operation " + number + ", but only the operations 0 to "
                             + (writes.size() - 1) + " were sent";
-                    return new CallException(CallException.Kind.MALFORMED, refusal.request(), message, refusal)
+                    return new CallException(CallException.Kind.MALFORMED, rejection.request(), message, rejection)
                             .inDoubt(true);
                 }
             }
@@ -136,7 +147,7 @@ public final class IdempotentWriter {
         boolean unknown = false;
         for (Write write : writes) {
             TablePolicy policy = policies.get(write.table());
-            // A condition that held may fail when the write is repeated, because of the write itself.
+            // A conditional write needs a key: its retry would fail the condition if the first attempt has committed.
             if (!write.isPlain() || policy == TablePolicy.VERSIONED) {
                 return CompletableFuture.completedFuture(true);
             }
@@ -150,10 +161,10 @@ public final class IdempotentWriter {
                 listed.tables()
                         .forEach(
                                 table -> learn(table.info().name(), table.info().policy()));
-            } else if (Task.cause(failure) instanceof CallException refusal
-                    && refusal.problem() != null
-                    && !refusal.is(ErrorCode.UNAUTHORIZED)) {
-                mayList = !refusal.is(ErrorCode.FORBIDDEN);
+            } else if (Task.cause(failure) instanceof CallException rejection
+                    && rejection.problem() != null
+                    && !rejection.is(ErrorCode.UNAUTHORIZED)) {
+                mayList = !rejection.is(ErrorCode.FORBIDDEN);
             } else {
                 throw new CompletionException(Task.cause(failure));
             }
@@ -162,23 +173,25 @@ public final class IdempotentWriter {
     }
 
     /**
-     * Resolves the one ambiguous refusal: a write-once key exists, but an earlier attempt may have written it. A caller
-     * who may read gets the first commit if the value is the same. So if the key can be read, nothing was written.
+     * Resolves the ambiguous case in which a retry is rejected as a duplicate key, which an earlier attempt may itself
+     * have written. For an identical value, the server returns the original commit to a caller with read permission. So
+     * if a get of the key is permitted, the stored value differs and nothing was written. The returned future always
+     * fails.
      */
-    private static <T> CompletableFuture<T> decided(
+    private static <T> CompletableFuture<T> resolveDuplicateKey(
             CancellableOperation operation, Throwable failure, List<Write> writes) {
-        if (!(failure instanceof CallException refusal)
-                || !refusal.isInDoubt()
-                || !refusal.is(ErrorCode.DUPLICATE_KEY)) {
+        if (!(failure instanceof CallException rejection)
+                || !rejection.isInDoubt()
+                || !rejection.is(ErrorCode.DUPLICATE_KEY)) {
             return CompletableFuture.failedFuture(failure);
         }
-        List<Integer> numbers = Objects.requireNonNull(refusal.problem()).operations();
-        Write write = writes.get(numbers.isEmpty() ? 0 : numbers.get(0));
+        List<Integer> indexes = Objects.requireNonNull(rejection.problem()).operations();
+        Write write = writes.get(indexes.isEmpty() ? 0 : indexes.get(0));
         ApiRequest get = EntryCalls.get(write.table(), write.key(), null, EntryDetail.VALUE)
                 .request();
         return operation
                 .send(ApiCall.of(get, response -> true).orEmpty(ErrorCode.NOT_FOUND, ErrorCode.ERASED))
-                .handle((readable, unreadable) -> refusal.inDoubt(unreadable != null))
+                .handle((readable, unreadable) -> rejection.inDoubt(unreadable != null))
                 .thenCompose(CompletableFuture::failedFuture);
     }
 }

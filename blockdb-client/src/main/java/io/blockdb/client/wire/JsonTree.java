@@ -16,11 +16,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes JSON objects. An object is a map and an array a list. The other values are {@code String},
- * {@code Long}, {@code BigDecimal}, {@code Boolean} and null.
+ * Parses and writes the JSON objects of requests and responses. Objects are parsed to maps, arrays to lists, and other
+ * values to {@code String}, {@code Long}, {@code BigDecimal}, {@code Boolean} or null.
  */
 public final class JsonTree {
-    /** Whoever receives a text limits its length, so that only its depth must be limited here. */
+    /**
+     * The Jackson factory, which rejects duplicate fields and deep nesting. It does not limit the length of strings,
+     * because the transport already limits each response.
+     */
     private static final JsonFactory FACTORY = JsonFactory.builder()
             .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
             .streamReadConstraints(StreamReadConstraints.builder()
@@ -31,13 +34,13 @@ public final class JsonTree {
 
     private JsonTree() {}
 
-    /** The fields of an object that is written. */
+    /** Writes the fields of a JSON object. */
     public interface Content {
-        /** Writes the fields. */
+        /** Writes the fields to the generator, without the enclosing braces. */
         void to(JsonGenerator json) throws IOException;
     }
 
-    /** Returns an object in UTF-8. */
+    /** Returns the UTF-8 bytes of a JSON object with the given fields. */
     public static byte[] write(Content content) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (JsonGenerator json = FACTORY.createGenerator(bytes)) {
@@ -51,15 +54,18 @@ public final class JsonTree {
     }
 
     /**
-     * Parses an object in UTF-8.
+     * Parses a JSON object from UTF-8.
      *
-     * @throws IOException if it is not exactly one JSON object, or an object in it has a field twice
+     * @throws IOException if the input is not exactly one JSON object, or any object in it has a duplicate field
      */
     public static Map<String, @Nullable Object> parse(byte[] utf8) throws IOException {
         return JsonObjects.parse(FACTORY, utf8);
     }
 
-    /** Returns the original bytes of the object in a field of an object, or null if there is none. */
+    /**
+     * Returns the original bytes of the nested object in a top-level field, or null if that field is missing or not an
+     * object.
+     */
     public static byte @Nullable [] extract(byte[] utf8, String name) throws IOException {
         try (JsonParser parser = FACTORY.createParser(utf8)) {
             parser.nextToken();
@@ -67,7 +73,10 @@ public final class JsonTree {
         }
     }
 
-    /** Reads the rest of the object that the parser has just entered. */
+    /**
+     * Consumes the rest of the object that the parser has just entered, and returns the original bytes of its nested
+     * object {@code name}, or null if there is none.
+     */
     private static byte @Nullable [] extract(JsonParser parser, byte[] utf8, String name) throws IOException {
         byte[] found = null;
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
@@ -85,8 +94,8 @@ public final class JsonTree {
     }
 
     /**
-     * As {@link #extract(byte[], String)}, for each object in the array that the field {@code array} has. The keys are
-     * the indexes.
+     * Returns the original bytes of the nested object {@code name} in each item of the top-level array {@code array},
+     * by the item's index. Items without that object are omitted.
      */
     static Map<Integer, byte[]> extractFromItems(byte[] utf8, String array, String name) throws IOException {
         Map<Integer, byte[]> found = new HashMap<>();

@@ -17,30 +17,32 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A scan or a search, which is read page by page. A cursor contains its moment, so {@code at} counts only without one.
+ * Builds the API calls for the pages of one scan or query. A cursor identifies its own snapshot, so the point in time
+ * {@code at} is sent only if there is no ordinary cursor.
  *
- * <p>Threading: immutable.
+ * <p>Immutable.
  */
 public final class PagedQuery {
-    /** The most entries that a page can have. */
+    /** The maximum number of entries on a page. */
     public static final int PAGE_MAX = 1000;
 
-    /** The parameter for a cursor of which only the position counts. */
+    /** The query parameter for an untrusted cursor, which only says where to continue and cannot select a snapshot. */
     static final String UNTRUSTED_CURSOR = "untrusted_cursor";
 
     private final TableName table;
     private final String path;
 
     /**
-     * A part of a listing.
+     * One page of a scan, query or history.
      *
-     * @param cursor asks for the next part; null if this is the last one
-     * @param cut the moment that was read, or null
-     * @param count the number of entries, if they were only counted
-     * @param examined how many entries a search has read
-     * @param index the index that a search has used, or null
-     * @param gaps the fields that a search could not read
-     * @param groups the groups of a search. Only the cursor continues them, so their positions are empty
+     * @param cursor the cursor for the next page; null on the last page
+     * @param cut the snapshot that was read; null if the server names none
+     * @param count the number of entries, for a request that only counts
+     * @param examined the number of entries that a query has read
+     * @param index the secondary index that a query has used, or null for none
+     * @param gaps the query's fields that were missing or unreadable in some entries
+     * @param groups the result rows of an aggregation. Their positions are empty, because only the cursor can continue
+     *     them
      */
     public record Page(
             List<Entry> entries,
@@ -100,7 +102,11 @@ public final class PagedQuery {
         return ApiRequest.get(route).with("table", table).with("encoding", "base64");
     }
 
-    /** The keys of a range. */
+    /**
+     * Creates a scan of a key range.
+     *
+     * @param expired whether to include expired entries
+     */
     public static PagedQuery scan(TableName table, KeyRange range, boolean reverse, boolean expired) {
         return new PagedQuery(
                 table,
@@ -112,9 +118,10 @@ public final class PagedQuery {
     }
 
     /**
-     * The entries whose values fit, or their groups. The server has defaults for what is empty.
+     * Creates a query on JSON values, which returns matching entries or aggregated groups.
      *
-     * @param parameters those of the route that describe a search, by their names
+     * @param parameters the query parameters of the find route, by name. The server uses defaults for missing or empty
+     *     ones
      */
     public static PagedQuery find(TableName table, Map<String, ?> parameters) {
         ApiRequest request = begin("/api/v1/find", table);
@@ -135,7 +142,10 @@ public final class PagedQuery {
         return new PagedQuery(table, request);
     }
 
-    /** As {@link #find(TableName, Map)}. The caller takes the chosen fields from the values. */
+    /**
+     * Creates a query on JSON values from a {@link Query}. The server returns whole values, from which the caller
+     * extracts any projected fields.
+     */
     public static PagedQuery find(Query query) {
         Map<String, Object> parameters = new HashMap<>(Map.of(
                 "where",
@@ -160,21 +170,32 @@ public final class PagedQuery {
         return find(query.table(), parameters);
     }
 
-    /** The same listing with or without the entries that have expired since its moment. */
+    /**
+     * Returns a copy that also lists the entries that have expired since its point in time, if {@code shown} is true.
+     */
     public PagedQuery sinceExpired(boolean shown) {
         return new PagedQuery(table, ApiRequest.get(path).with("since_expired", shown));
     }
 
-    /** Asks for a page of a length, or with null for one of the server's usual length. */
+    /**
+     * Requests one page.
+     *
+     * @param cursor the cursor of the previous page; null for the first page
+     * @param limit the maximum number of entries; null for the server's default
+     */
     public ApiCall<Page> page(
             EntryDetail detail, @Nullable Object at, @Nullable String cursor, @Nullable Integer limit) {
         return page(request(at, cursor), detail, limit);
     }
 
-    /** @param receipts by the index of their key in the page. A server of release 0.5.0 sends none */
+    /**
+     * One page of a scan's keys, with their receipts.
+     *
+     * @param receipts the receipts by the index of their key on the page. A server of release 0.5.0 sends none
+     */
     public record PageWithReceipts(Page keys, Map<Integer, Receipt> receipts) {}
 
-    /** Asks for a page of a scan with the receipt of each key. */
+    /** Requests one page of a scan's keys, with the receipt of each. */
     public ApiCall<PageWithReceipts> pageWithReceipts(@Nullable Object at, @Nullable String cursor, boolean cosigned) {
         ApiRequest request =
                 request(at, cursor).with("keys_only", true).with("_receipts", cosigned ? "cosigned" : "true");
@@ -189,19 +210,26 @@ public final class PagedQuery {
         });
     }
 
-    /** As {@link #page}, but the cursor gives only the position. A server of 0.4.0 or older refuses that. */
+    /**
+     * Requests one page with an untrusted cursor, which only says where to continue, while {@code at} selects the
+     * snapshot. A server of release 0.4.0 or older rejects such a cursor.
+     */
     public ApiCall<Page> untrustedPage(@Nullable Object at, @Nullable String cursor, @Nullable Integer limit) {
         return page(request(at, null).with(UNTRUSTED_CURSOR, cursor), EntryDetail.VALUE, limit);
     }
 
-    private ApiCall<Page> page(ApiRequest placed, EntryDetail detail, @Nullable Integer limit) {
-        ApiRequest request = placed.with("keys_only", detail == EntryDetail.KEY)
+    private ApiCall<Page> page(ApiRequest baseRequest, EntryDetail detail, @Nullable Integer limit) {
+        ApiRequest request = baseRequest
+                .with("keys_only", detail == EntryDetail.KEY)
                 .with("authors", detail.has(EntryDetail.PLACE))
                 .with("limit", limit);
         return request.reading(page -> read(page, table, detail, false));
     }
 
-    /** Counts entries. The server counts a range for a while, and then returns a cursor to go on with. */
+    /**
+     * Requests a count of the entries. For a large range, the server returns a partial count, and a cursor with which
+     * to continue.
+     */
     public ApiCall<Page> count(@Nullable Object at, @Nullable String cursor) {
         return request(at, cursor).with("count", true).reading(page -> Page.of(page, List.of(), page.count("count")));
     }
@@ -210,7 +238,11 @@ public final class PagedQuery {
         return ApiRequest.get(path).at(cursor == null ? at : null).with("cursor", cursor);
     }
 
-    /** @param open whether it may have entries that are not committed yet */
+    /**
+     * Parses a page of entries.
+     *
+     * @param open whether the page is read in an open transaction, whose uncommitted entries have no sequence number
+     */
     static Page read(ResponseFields page, TableName table, EntryDetail detail, boolean open)
             throws IOException, MalformedException {
         String ledger = page.text("ledger_id", "");

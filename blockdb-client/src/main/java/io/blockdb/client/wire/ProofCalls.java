@@ -31,24 +31,26 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls for proofs and keys. They check the form of an answer, and prove nothing.
+ * Builds the API calls that fetch proofs and manage signing keys. They only parse the responses, and verify nothing.
  *
- * @param ledger the ledger to ask; null for the only one, shard 0, or the shard of a key
- * @param cosigned whether all members that hold the ledger should sign
- * @param wanted what else the checkpoints should carry
+ * @param ledger the ledger to query; null for the default, which is the shard of the requested key, or else shard 0 or
+ *     the only ledger
+ * @param cosigned whether to request the signatures of a majority of the members that hold the ledger, instead of one
+ *     member's
+ * @param wanted the witness cosignatures or time stamp to request on the checkpoints
  */
 public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wanted) {
-    /** The calls without a ledger, which one member signs. */
+    /** The calls for the default ledger, whose checkpoints need only one member's signature. */
     public static final ProofCalls USUAL = new ProofCalls(null, false);
 
     private static final String TEXT = "text/plain, application/problem+json";
 
-    /** The calls for proofs with only the ledger's own signatures. */
+    /** Creates calls that request neither witness cosignatures nor a time stamp. */
     public ProofCalls(@Nullable LedgerId ledger, boolean cosigned) {
         this(ledger, cosigned, Wanted.NOTHING);
     }
 
-    /** The same calls for checkpoints that carry what is wanted. */
+    /** Returns a copy that requests the given witness cosignatures or time stamp. */
     public ProofCalls wanting(Wanted other) {
         return new ProofCalls(ledger, cosigned, other);
     }
@@ -59,36 +61,47 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
         return ApiCall.of(request, response -> parser.read(response.body()));
     }
 
-    /** The receipt of an entry of a key, or with null of its newest one. */
+    /** Requests the receipt of a key's entry with the given sequence number, or of its newest entry if that is null. */
     public ApiCall<Receipt> receipt(TableName table, byte[] key, @Nullable Long sequence) {
         return signed(ApiRequest.get("/api/v1/receipt").key(table, key).with("sequence", sequence), Receipt::parse);
     }
 
-    /** The receipt of any entry. It needs the right to read the whole ledger. */
+    /**
+     * Requests the receipt of the entry with the given sequence number, which requires permission to read the whole
+     * ledger.
+     */
     public ApiCall<Receipt> receipt(long sequence) {
         return signed(ApiRequest.get("/api/v1/ledger/receipt").with("sequence", sequence), Receipt::parse);
     }
 
-    /** The receipt of the layout; empty without shards. A release without shards forbids the question to most. */
+    /**
+     * Requests the receipt of the shard layout. The result is empty if the database has no shards. Status 403 also
+     * counts as empty, because releases without shards deny this request to most callers.
+     */
     public ApiCall<Optional<Receipt>> layout() {
         return receipt(ShardLayout.TABLE, ShardLayout.KEY.getBytes(StandardCharsets.UTF_8), null)
                 .orEmpty(ErrorCode.NOT_FOUND, ErrorCode.FORBIDDEN);
     }
 
-    /** One page of a proof of state. Without {@link StateQuestion#at()} it asks for the present. */
+    /** Requests one page of a state proof, for the present state unless the query has a {@link StateQuestion#at()}. */
     public ApiCall<StateProof> state(StateQuestion question, int limit) {
         return state(question, limit, 0);
     }
 
     /**
-     * Like {@link #state(StateQuestion, int)}. Accepts any state of {@code atLeast} blocks or more, unless that is 0.
+     * Requests one page of a state proof, and accepts any state with at least {@code atLeast} blocks. With 0, behaves
+     * like {@link #state(StateQuestion, int)}.
      */
     public ApiCall<StateProof> state(StateQuestion question, int limit, long atLeast) {
         return signed(stateRequest(question, limit, atLeast), StateProof::parse);
     }
 
     /**
-     * Like {@link #state(StateQuestion, int, long)}, for one key. A server of release 0.4.0 never answers with a tail.
+     * Requests the state proof of one key, which may come with a <i>tail</i>: the receipts of the entries written since
+     * the table's last root. A server of release 0.4.0 never sends a tail.
+     *
+     * @param atLeast the minimum number of blocks, as in {@link #state(StateQuestion, int, long)}
+     * @param known the part of the tail that the client has cached
      */
     public ApiCall<TailedProof> stateWithTail(StateQuestion question, long atLeast, TailedProof.Known known) {
         return signed(stateRequest(question, 1, atLeast).with("_tail", known.toString()), TailedProof::parse);
@@ -115,13 +128,19 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
         return request.with("cursor", question.cursor());
     }
 
-    /** The last blocks of a time or a cut, or with null of the present. */
+    /**
+     * Requests the proof of each ledger's last block at a timestamp or cross-shard snapshot, or at present if
+     * {@code at} is null.
+     */
     public ApiCall<MomentProof> moment(TableName table, @Nullable Object at) {
         return signed(
                 ApiRequest.get("/api/v1/ledger/moment").with("table", table).with("at", at), MomentProof::parse);
     }
 
-    /** The evidence of the caller's batch or transaction. Without an id it only shows that the server has the route. */
+    /**
+     * Requests the proof of the caller's own batch or transaction. With neither a request id nor a transaction id, the
+     * call only tests whether the server has this route.
+     */
     public ApiCall<Optional<WriteProof>> written(
             @Nullable String requestId, Author onBehalfOf, @Nullable LedgerId home, @Nullable String transaction) {
         ApiRequest request = ApiRequest.post("/api/v1/ledger/written", ApiRequest.Idempotency.READ, json -> {
@@ -139,7 +158,12 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
         return signed(request, body -> Optional.ofNullable(WriteProof.parse(body)));
     }
 
-    /** The evidence file of one key, or of all keys with a prefix. A file with breaks has version 4. */
+    /**
+     * Requests the evidence file for one key, or for all keys with a prefix.
+     *
+     * @param complete whether to include the completeness proof
+     * @param withBreaks whether to request format version 4, which reports recording gaps
+     */
     public static ApiCall<byte[]> evidence(
             TableName table, boolean oneKey, byte[] key, boolean complete, boolean withBreaks) {
         ApiRequest request = ApiRequest.get("/api/v1/evidence")
@@ -152,7 +176,13 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
                 request.accepting("text/html, application/problem+json").slow(), ApiResponse::body);
     }
 
-    /** The evidence file that answers a question. Keys among its parameters are in base64. */
+    /**
+     * Requests the evidence file for a query's result.
+     *
+     * @param question the query parameters, with any keys in base64
+     * @param complete whether to include the completeness proof
+     * @param withBreaks whether to request format version 4, which reports recording gaps
+     */
     public static ApiCall<byte[]> evidence(
             TableName table, Map<String, @Nullable String> question, boolean complete, boolean withBreaks) {
         ApiRequest request = new ApiRequest("POST", "/api/v1/evidence", null, ApiRequest.Idempotency.READ)
@@ -165,19 +195,21 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
                 request.accepting("text/html, application/problem+json").slow(), ApiResponse::body);
     }
 
-    /** The bundle of a transaction. */
+    /** Requests the bundle of receipts for a committed transaction. */
     public ApiCall<Bundle> bundle(String transaction) {
         return signed(ApiRequest.get("/api/v1/tx").segment(transaction).segment("receipt"), Bundle::parse);
     }
 
-    /** The newest checkpoint, with at least a number of blocks. */
+    /** Requests the newest checkpoint, which must cover at least {@code atLeast} blocks. */
     public ApiCall<Checkpoint> checkpoint(long atLeast) {
         ApiRequest request =
                 ApiRequest.get("/api/v1/ledger/checkpoint").with("at_least", atLeast == 0 ? null : atLeast);
         return signed(request.accepting(TEXT), Checkpoint::parse);
     }
 
-    /** The proof that the first {@code from} blocks are unchanged among the first {@code to}. */
+    /**
+     * Requests the consistency proof that the first {@code from} blocks are a prefix of the first {@code to} blocks.
+     */
     public ApiCall<GrowthProof> consistency(long from, long to) {
         ApiRequest request =
                 ApiRequest.get("/api/v1/ledger/consistency").with("from", from).with("to", to);
@@ -185,7 +217,7 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
                 .in(ledger);
     }
 
-    /** The keys that sign or have signed, oldest first. */
+    /** Lists the ledger's current and retired public keys, oldest first. */
     public ApiCall<List<LedgerKey>> keys() {
         return ApiRequest.get("/api/v1/ledger/keys")
                 .reading(all -> all.objects(
@@ -199,12 +231,16 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
                 .in(ledger);
     }
 
-    /** Where each stolen key ends, by its id. */
+    /**
+     * Lists the keys reported as compromised, by key id, each with the tree size and root at which its validity ends.
+     */
     public ApiCall<Map<String, KeyEnd>> stolenKeys() {
-        return ApiRequest.get("/api/v1/ledger/keys").reading(ProofCalls::thefts).in(ledger);
+        return ApiRequest.get("/api/v1/ledger/keys")
+                .reading(ProofCalls::compromisedKeys)
+                .in(ledger);
     }
 
-    private static Map<String, KeyEnd> thefts(ResponseFields all) throws IOException, MalformedException {
+    private static Map<String, KeyEnd> compromisedKeys(ResponseFields all) throws IOException, MalformedException {
         Map<String, KeyEnd> ends = new HashMap<>();
         for (ResponseFields key : all.objects("keys", each -> each)) {
             if (key.has("stolen")) {
@@ -215,7 +251,12 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
         return ends;
     }
 
-    /** Records a theft, and returns whether the ledger has its entry. A server of release 0.4.0 lacks the path. */
+    /**
+     * Reports a key as compromised. The result is whether the ledger has the entry for that report. A server of release
+     * 0.4.0 lacks this route.
+     *
+     * @param kept a checkpoint from before the compromise, up to which the key's signatures stay valid; may be null
+     */
     public ApiCall<Boolean> reportStolenKey(String keyId, @Nullable Checkpoint kept) {
         JsonTree.Content body = json -> {
             json.writeStringField("key_id", keyId);
@@ -228,12 +269,18 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
                 .in(ledger);
     }
 
-    /** Changes the key that signs. With {@code lost}, nothing proves the new one. */
+    /**
+     * Rotates the signing key. If {@code lost} is set, no old key signs the transition, so nothing authenticates the
+     * new key.
+     */
     public ApiCall<KeyRotation> rotateKey(boolean lost) {
         return changeKey(json -> json.writeBooleanField("lost", lost));
     }
 
-    /** Adds the next key. A server of release 0.3.0 refuses the field, and changes nothing. */
+    /**
+     * Prepares a rotation by adding the next signing key. A server of release 0.3.0 rejects the request, and changes
+     * nothing.
+     */
     public ApiCall<KeyRotation> prepareKey() {
         return changeKey(json -> json.writeBooleanField("prepare", true));
     }

@@ -14,9 +14,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A JSON object of an answer. A field that is missing or has another type causes an {@link IOException}.
+ * Typed access to the fields of a JSON object in a response. A required field that is missing, or a field of the wrong
+ * type, causes an {@link IOException}.
  *
- * <p>Threading: immutable.
+ * <p>Immutable.
  */
 public final class ResponseFields {
     private final Map<?, ?> values;
@@ -25,12 +26,15 @@ public final class ResponseFields {
         this.values = values;
     }
 
-    /** Reads an object in UTF-8. */
+    /** Parses a JSON object from UTF-8. */
     public static ResponseFields parse(byte[] json) throws IOException {
         return new ResponseFields(JsonTree.parse(json));
     }
 
-    /** The fields in their order, without nulls: strings, numbers, booleans, and lists and maps of them. */
+    /**
+     * Returns the fields in their original order, omitting those that are null. The values are strings, numbers,
+     * booleans, lists and maps.
+     */
     public Map<String, Object> asMap() {
         Map<String, Object> copy = new LinkedHashMap<>();
         values.forEach((name, value) -> {
@@ -41,7 +45,10 @@ public final class ResponseFields {
         return Collections.unmodifiableMap(copy);
     }
 
-    /** The fields in their order, with nulls. Every number is a {@code BigDecimal}. */
+    /**
+     * Returns the fields in their original order, including those that are null, with each numeric field as a
+     * {@code BigDecimal}.
+     */
     Map<String, @Nullable Object> exact() {
         Map<String, @Nullable Object> copy = new LinkedHashMap<>();
         values.forEach((name, value) ->
@@ -49,12 +56,12 @@ public final class ResponseFields {
         return Collections.unmodifiableMap(copy);
     }
 
-    /** Whether a field is there and is not null. */
+    /** Returns whether a field is present and not null. */
     public boolean has(String name) {
         return values.get(name) != null;
     }
 
-    /** Whether a field is there and is null. */
+    /** Returns whether a field is present with an explicit null. */
     boolean isNull(String name) {
         return values.containsKey(name) && !has(name);
     }
@@ -72,32 +79,32 @@ public final class ResponseFields {
                 "the field " + name + " is missing or has another type; the server may have another version");
     }
 
-    /** A text. */
+    /** Returns a required string field. */
     public String text(String name) throws IOException {
         return get(name, String.class);
     }
 
-    /** A text, or a default if there is none. */
+    /** Returns a string field, or {@code otherwise} if it is missing or null. */
     public String text(String name, String otherwise) throws IOException {
         return has(name) ? text(name) : otherwise;
     }
 
-    /** A text, or null if there is none. */
+    /** Returns a string field, or null if it is missing or null. */
     public @Nullable String textOrNull(String name) throws IOException {
         return has(name) ? text(name) : null;
     }
 
-    /** A whole number. */
+    /** Returns a required integer field. */
     public long number(String name) throws IOException {
         return get(name, Long.class);
     }
 
-    /** A whole number, or a default if there is none. */
+    /** Returns an integer field, or {@code otherwise} if it is missing or null. */
     public long number(String name, long otherwise) throws IOException {
         return has(name) ? number(name) : otherwise;
     }
 
-    /** A whole number that is not negative. */
+    /** Returns a required integer field, which must not be negative. */
     long count(String name) throws IOException {
         long number = number(name);
         if (number < 0) {
@@ -106,17 +113,20 @@ public final class ResponseFields {
         return number;
     }
 
-    /** Whether a field is there and is true. */
+    /** Returns a boolean field, or false if it is missing or null. */
     public boolean isTrue(String name) throws IOException {
         return has(name) && get(name, Boolean.class);
     }
 
-    /** An object. */
+    /** Returns a required field that is a nested object. */
     public ResponseFields object(String name) throws IOException {
         return new ResponseFields(get(name, Map.class));
     }
 
-    /** The items of an array; none if there is no array. */
+    /**
+     * Returns the items of an array field, which must all have the given type. The list is empty if the field is
+     * missing or null.
+     */
     public <T> List<T> items(String name, Class<T> type) throws IOException {
         List<T> items = new ArrayList<>();
         for (Object item : has(name) ? get(name, List.class) : List.of()) {
@@ -128,7 +138,7 @@ public final class ResponseFields {
         return items;
     }
 
-    /** The objects of an array, converted. */
+    /** Converts each object in a required array field with the reader. */
     public <T> List<T> objects(String name, ApiCall.Reader<ResponseFields, T> reader)
             throws IOException, MalformedException {
         if (!has(name)) {
@@ -137,7 +147,7 @@ public final class ResponseFields {
         return objectsIfAny(name, reader);
     }
 
-    /** Like {@link #objects}; none if there is no array. */
+    /** Converts each object in an array field with the reader. The list is empty if the field is missing or null. */
     public <T> List<T> objectsIfAny(String name, ApiCall.Reader<ResponseFields, T> reader)
             throws IOException, MalformedException {
         List<T> objects = new ArrayList<>();
@@ -147,7 +157,10 @@ public final class ResponseFields {
         return Collections.unmodifiableList(objects);
     }
 
-    /** Bytes, decoded as the field {@code encoding} says. */
+    /**
+     * Returns a required string field as bytes, decoded as base64 or UTF-8 according to the object's field
+     * {@code encoding}.
+     */
     byte[] bytes(String name) throws IOException {
         String text = text(name);
         return switch (text("encoding", "text")) {
@@ -157,12 +170,15 @@ public final class ResponseFields {
         };
     }
 
-    /** Bytes, or null if there are none. */
+    /**
+     * Returns a string field as bytes, decoded according to the object's field {@code encoding}, or null if it is
+     * missing or null.
+     */
     public byte @Nullable [] bytesOrNull(String name) throws IOException {
         return has(name) ? bytes(name) : null;
     }
 
-    /** The name of a table, or null if there is none. */
+    /** Returns the field {@code table} as a table name, or null if it is missing or null. */
     public @Nullable TableName tableOrNull() throws IOException {
         return has("table") ? TableName.of(text("table")) : null;
     }

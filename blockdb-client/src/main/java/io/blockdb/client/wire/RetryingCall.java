@@ -13,13 +13,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rule for retries. A call is repeated until it is answered, until repeating it would not be safe or useful, or
- * until its program has no more {@linkplain Transport.RetryPolicy patience}.
+ * Runs one API call with retries. It retries until the call gets a usable response, a retry would be unsafe or
+ * pointless, or the {@link Transport.RetryPolicy} gives up.
  *
- * <p>Once an attempt may have reached a server, a later refusal proves that nothing was written only if the ledger
- * itself decided it. A server that refuses at the door says nothing about an earlier attempt.
+ * <p>It also tracks whether a failed write may have committed. Once an attempt may have been executed, a later
+ * rejection rules that out only if the ledger or the request's content caused it. A rejection before that stage, as by
+ * authentication or rate limiting, says nothing about the earlier attempt.
  *
- * <p>Threading: attempts run one after another.
+ * <p>Threading: attempts run one at a time, though possibly on different threads.
  */
 final class RetryingCall<T> implements Runnable, BiConsumer<ApiResponse, Throwable> {
     private final CancellableOperation operation;
@@ -32,7 +33,7 @@ final class RetryingCall<T> implements Runnable, BiConsumer<ApiResponse, Throwab
     private URI server;
     private @Nullable String token;
     private boolean tokenRenewed;
-    private boolean mayHaveArrived;
+    private boolean anyAttemptMaybeExecuted;
 
     RetryingCall(CancellableOperation operation, ApiConnection connection, ApiCall<T> call) {
         this.operation = operation;
@@ -49,7 +50,7 @@ final class RetryingCall<T> implements Runnable, BiConsumer<ApiResponse, Throwab
         return result;
     }
 
-    /** Makes an attempt. */
+    /** Starts the next attempt, with the current server and token. */
     @Override
     public void run() {
         try {
@@ -62,16 +63,16 @@ final class RetryingCall<T> implements Runnable, BiConsumer<ApiResponse, Throwab
         }
     }
 
-    /** Takes the end of an attempt. */
+    /** Handles the response or failure of an attempt, by completing the call or scheduling a retry. */
     @Override
     public void accept(@Nullable ApiResponse response, @Nullable Throwable failure) {
         try {
             if (failure == null) {
-                answered(Objects.requireNonNull(response));
+                onResponse(Objects.requireNonNull(response));
             } else if (Task.cause(failure) instanceof CallException unanswered) {
                 connection.avoid(server);
                 boolean sent = unanswered.kind() == CallException.Kind.UNANSWERED;
-                again(unanswered, sent, unanswered.kind() != CallException.Kind.UNUSABLE);
+                retryOrFail(unanswered, sent, unanswered.kind() != CallException.Kind.UNUSABLE);
             } else {
                 result.completeExceptionally(failure);
             }
@@ -80,13 +81,13 @@ final class RetryingCall<T> implements Runnable, BiConsumer<ApiResponse, Throwab
         }
     }
 
-    private void answered(ApiResponse response) {
+    private void onResponse(ApiResponse response) {
         boolean wrongType = request.accept().equals(ApiRequest.JSON) && !response.isJson();
         if (!response.isGood() || wrongType) {
             ApiProblem problem = ApiProblem.of(response);
             Predicate<ApiProblem> accepted = call.accepted();
             if (wrongType || accepted == null || !accepted.test(problem)) {
-                refused(new CallException(request, server, problem), problem);
+                onErrorResponse(new CallException(request, server, problem), problem);
                 return;
             }
         }
@@ -96,7 +97,7 @@ final class RetryingCall<T> implements Runnable, BiConsumer<ApiResponse, Throwab
         } catch (IOException | MalformedException | IllegalArgumentException e) {
             String message =
                     "the answer of " + ApiConnection.hostAndPort(server) + " is not understood: " + e.getMessage();
-            again(new CallException(CallException.Kind.MALFORMED, request, message, e), true, true);
+            retryOrFail(new CallException(CallException.Kind.MALFORMED, request, message, e), true, true);
             return;
         }
         if (request.writes()) {
@@ -105,38 +106,42 @@ final class RetryingCall<T> implements Runnable, BiConsumer<ApiResponse, Throwab
         result.complete(read);
     }
 
-    private void refused(CallException refusal, ApiProblem problem) {
+    private void onErrorResponse(CallException rejection, ApiProblem problem) {
         int status = problem.status();
-        boolean arrived = !problem.isCertain();
+        boolean maybeExecuted = !problem.isCertain();
         if (status < 400) {
-            again(refusal, true, true);
+            retryOrFail(rejection, true, true);
         } else if (status == 401
                 && !tokenRenewed
                 && token != null
                 && !token.equals(transport.token())
-                && isSafe(arrived)) {
-            mayHaveArrived |= arrived;
+                && isSafeToRetry(maybeExecuted)) {
+            anyAttemptMaybeExecuted |= maybeExecuted;
             tokenRenewed = true;
             run();
         } else if (status >= 500 && (problem.isTransient() || (status == 500 && request.writes()))) {
             connection.avoid(server);
-            again(refusal, arrived, !arrived || !request.writes() || !Boolean.FALSE.equals(problem.retrySafe()));
+            retryOrFail(
+                    rejection,
+                    maybeExecuted,
+                    !maybeExecuted || !request.writes() || !Boolean.FALSE.equals(problem.retrySafe()));
         } else {
-            mayHaveArrived &= !isTheLedgers(problem);
-            again(refusal, arrived, problem.isTransient());
+            anyAttemptMaybeExecuted &= !rulesOutEarlierCommit(problem);
+            retryOrFail(rejection, maybeExecuted, problem.isTransient());
         }
     }
 
-    private boolean isSafe(boolean arrived) {
-        return !arrived || request.repeat() != ApiRequest.Idempotency.UNSAFE_WRITE;
+    private boolean isSafeToRetry(boolean maybeExecuted) {
+        return !maybeExecuted || request.repeat() != ApiRequest.Idempotency.UNSAFE_WRITE;
     }
 
     /**
-     * Whether the ledger or the request itself caused a refusal, so that no earlier attempt has written either. That a
-     * key exists is not enough without an idempotency key: a caller who may not read gets this answer also if the value
-     * is that of the earlier attempt.
+     * Returns whether the ledger or the request's content caused a rejection, which implies that no earlier attempt has
+     * committed either. Without an idempotency key, "duplicate key" and "not found" do not count, because an earlier
+     * put or delete may have caused them. A caller without read permission gets "duplicate key" even for an identical
+     * value.
      */
-    private boolean isTheLedgers(ApiProblem problem) {
+    private boolean rulesOutEarlierCommit(ApiProblem problem) {
         int status = problem.status();
         if (!problem.ours() || status >= 500 || status == 401 || status == 403 || problem.isTransient()) {
             return false;
@@ -145,16 +150,16 @@ final class RetryingCall<T> implements Runnable, BiConsumer<ApiResponse, Throwab
     }
 
     /**
-     * Makes another attempt, or fails.
+     * Schedules a retry if that is safe, may help and is allowed by the retry policy. Otherwise fails the call.
      *
-     * @param arrived whether this attempt may have been carried out
-     * @param useful whether another attempt may end differently
+     * @param maybeExecuted whether the failed attempt may have been executed
+     * @param retryMayHelp whether a retry could have a different outcome
      */
-    private void again(CallException failure, boolean arrived, boolean useful) {
-        mayHaveArrived |= arrived;
-        Duration pause = isSafe(arrived) && useful ? retryPolicy.pauseAfter(failure) : null;
+    private void retryOrFail(CallException failure, boolean maybeExecuted, boolean retryMayHelp) {
+        anyAttemptMaybeExecuted |= maybeExecuted;
+        Duration pause = isSafeToRetry(maybeExecuted) && retryMayHelp ? retryPolicy.pauseAfter(failure) : null;
         if (pause == null) {
-            result.completeExceptionally(failure.inDoubt(request.writes() && mayHaveArrived));
+            result.completeExceptionally(failure.inDoubt(request.writes() && anyAttemptMaybeExecuted));
         } else {
             transport.after(pause, this);
         }

@@ -4,15 +4,15 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * An event of a stream of server-sent events (WHATWG HTML, 9.2).
+ * One server-sent event (WHATWG HTML, 9.2).
  *
- * @param id the newest id of the stream, up to and including this event; empty if there was none
- * @param type {@code message} if none is given
+ * @param id the stream's most recent event id, up to and including this event; empty if there was none
+ * @param type the event type; {@code message} if the server gives none
  */
 public record ServerEvent(String id, String type, String data) {
     /**
-     * The type of an id without data. It is not an event for listeners, but sets the position from which a new
-     * connection resumes.
+     * The type given to an event that has an id but no data. Such an event is not delivered to listeners, and only
+     * advances the position from which a reconnect resumes.
      */
     public static final String PLACE = "";
 

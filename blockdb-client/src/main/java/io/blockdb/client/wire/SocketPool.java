@@ -17,13 +17,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens the sockets of waiting calls, and keeps them between calls. It closes those that stay idle, so a client that
- * nobody closes leaves nothing open.
+ * The connection pool for blocking calls. It closes sockets that stay idle, so a client that is never closed leaks no
+ * connections.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 public final class SocketPool {
-    /** Shorter than the time after which servers and proxies usually drop an idle connection. */
+    /** How long an idle socket may be reused. This is shorter than the usual idle timeout of servers and proxies. */
     private static final Duration IDLE_MAX = Duration.ofSeconds(20);
 
     private final HttpSocket.Options options;
@@ -31,7 +31,7 @@ public final class SocketPool {
 
     // ---- Guarded by this.
 
-    /** For each server, the most recently used socket comes first. */
+    /** The idle sockets of each server, most recently used first. */
     private final Map<URI, Deque<IdleSocket>> idle = new HashMap<>();
 
     private boolean sweepDue;
@@ -48,7 +48,10 @@ public final class SocketPool {
         this.idleNanos = idleMax.toNanos();
     }
 
-    /** Whether the JVM's settings name no proxy for any of the servers. Only {@code java.net.http} can use a proxy. */
+    /**
+     * Returns whether this pool can be used: the JVM's settings name no HTTP proxy for any of the servers. Only
+     * {@code java.net.http} supports proxies.
+     */
     public static boolean canReach(List<URI> servers) {
         ProxySelector proxies = ProxySelector.getDefault();
         return proxies == null
@@ -57,7 +60,10 @@ public final class SocketPool {
                         .noneMatch(proxy -> proxy.type() == Proxy.Type.HTTP);
     }
 
-    /** An idle socket that is still open, or null. */
+    /**
+     * Removes and returns the most recently used idle socket to a server that is still usable, or null if there is
+     * none.
+     */
     @Nullable
     public HttpSocket take(URI server) {
         for (IdleSocket next; (next = newest(server)) != null; next.socket().close()) {
@@ -74,7 +80,8 @@ public final class SocketPool {
     }
 
     /**
-     * Connects in a new thread, because nothing can end the lookup of a name. Cancelling the future closes the socket.
+     * Opens a new connection to a server. It does so on a separate thread, because a DNS lookup cannot be interrupted.
+     * Cancelling the future closes the socket.
      */
     public CompletableFuture<HttpSocket> open(URI server) {
         SocketChannel channel;
@@ -99,7 +106,7 @@ public final class SocketPool {
         return opened;
     }
 
-    /** Keeps a socket for the next call, or closes it. */
+    /** Returns a socket to the pool, or closes it if it cannot be reused or the pool is closed. */
     public synchronized void keep(URI server, HttpSocket socket) {
         if (closed || !socket.isReusable()) {
             socket.close();
@@ -130,7 +137,7 @@ public final class SocketPool {
         }
     }
 
-    /** Closes the idle sockets now, and the others when they come back. */
+    /** Closes the idle sockets now, and those in use when they are returned. */
     public synchronized void close() {
         closed = true;
         sweep();

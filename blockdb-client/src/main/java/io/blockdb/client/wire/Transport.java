@@ -6,30 +6,34 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries requests to servers, and knows how long its program waits. {@link RetryingCall} decides what may be repeated.
+ * Sends HTTP requests, and supplies the token and retry policy of a front end such as the Java client or the command
+ * line. {@link RetryingCall} decides which failures may be retried.
  *
- * <p>Threading: any thread.
+ * <p>Implementations must be thread-safe.
  */
 public interface Transport {
-    /** Sends a request once. The future fails with a {@link CallException}. Cancelling it ends the exchange. */
+    /**
+     * Sends a request once, without retries. The future fails with a {@link CallException}, and cancelling it aborts
+     * the exchange.
+     */
     CompletableFuture<ApiResponse> exchange(URI server, ApiRequest request, @Nullable String token);
 
-    /** The token for the next attempt, or null. */
+    /** Returns the bearer token for the next attempt, or null to send none. */
     @Nullable
     String token();
 
-    /** The patience for a call that begins now. */
+    /** Returns a new retry policy for a call that begins now. */
     RetryPolicy retryPolicy();
 
-    /** Runs the next attempt after a pause. */
+    /** Runs a call's next attempt after a backoff pause. */
     void after(Duration pause, Runnable attempt);
 
-    /** A unique key that nobody can guess. */
+    /** Returns a new idempotency key, which is unique and unguessable. */
     String newIdempotencyKey();
 
-    /** How long a program waits for one call. */
+    /** Decides how long one call backs off between attempts, and when it gives up. */
     interface RetryPolicy {
-        /** The pause after a failure that allows another attempt; null to give up. */
+        /** Returns the pause before retrying after a retryable failure, or null to give up. */
         @Nullable
         Duration pauseAfter(CallException failure);
     }

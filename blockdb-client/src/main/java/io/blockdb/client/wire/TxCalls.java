@@ -17,17 +17,18 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls of one transaction. The server aborts it if it is not ended in time.
+ * Builds the API calls of one interactive transaction, which the server aborts if it does not end in time.
  *
- * @param id what the server calls it
+ * @param id the transaction's id, assigned by the server
  */
 public record TxCalls(String id) {
     private static final String PATH = "/api/v1/tx";
 
     /**
-     * Begins a transaction. One whose answer is lost has written nothing, and the server aborts it.
+     * Begins a transaction. This is safe to retry: if the response is lost, the orphaned transaction has written
+     * nothing, and times out.
      *
-     * @param nonce what its id ends with, or null
+     * @param nonce a suffix for the transaction's id, or null for none
      */
     public static ApiCall<TxCalls> begin(boolean readOnly, @Nullable String nonce, Author onBehalfOf) {
         return ApiRequest.post(PATH, ApiRequest.Idempotency.READ, json -> {
@@ -46,7 +47,10 @@ public record TxCalls(String id) {
         return ApiRequest.post(PATH, repeat, body).segment(id).segment(action);
     }
 
-    /** As {@link EntryCalls#get}. With {@code lock}, it also locks the key. */
+    /**
+     * Reads a key within the transaction, and locks it for update if {@code lock} is set. The server responds with an
+     * error if the key is absent, or if its value was erased.
+     */
     public ApiCall<Entry> get(TableName table, byte[] key, EntryDetail detail, boolean lock) {
         return request("get", ApiRequest.Idempotency.READ, json -> {
                     begin(json, table, detail.has(EntryDetail.AUTHOR));
@@ -58,7 +62,7 @@ public record TxCalls(String id) {
                 .reading(found -> EntryCalls.found(found, table, key, found.number("sequence_number", -1), detail));
     }
 
-    /** A page of a range. */
+    /** Reads one page of a key range within the transaction. */
     public ApiCall<PagedQuery.Page> scan(TableName table, KeyRange range, EntryDetail detail, @Nullable String cursor) {
         return request("scan", ApiRequest.Idempotency.READ, json -> {
                     begin(json, table, detail.has(EntryDetail.PLACE));
@@ -85,7 +89,10 @@ public record TxCalls(String id) {
         }
     }
 
-    /** A put or a delete. It is not repeated, because its first attempt could arrive after a later write of the key. */
+    /**
+     * Adds a put or a delete to the transaction. It is not retried once it may have been sent, because a delayed first
+     * attempt could then overwrite a later write of the same key.
+     */
     public ApiCall<ResponseFields> write(Write write) {
         return request(write.value() == null ? "delete" : "put", ApiRequest.Idempotency.UNSAFE_WRITE, json -> {
                     json.writeStringField("encoding", "base64");
@@ -94,25 +101,28 @@ public record TxCalls(String id) {
                 .reading(done -> done);
     }
 
-    /** Ends the transaction without writing. */
+    /** Rolls the transaction back. */
     public ApiCall<ResponseFields> rollback() {
         return request("rollback", ApiRequest.Idempotency.READ, json -> {}).reading(done -> done);
     }
 
     /**
-     * Commits. A repeated commit gets the first answer. If none arrives, the state of the transaction decides.
+     * Commits the transaction. This is safe to retry, because the server repeats its first response. If the outcome is
+     * still unknown after the retries, the transaction's state is queried.
      *
-     * @param convert reads the result as a part of the answer, so that a malformed one leaves the commit in doubt
-     * @return the entry that records the outcome; empty if nothing was written
+     * @param convert converts the result while the response is parsed, so that a malformed result leaves the commit in
+     *     doubt
+     * @return the position of the entry that records the commit; empty if the transaction wrote nothing
      */
     public <T> CompletableFuture<Optional<T>> commit(CancellableOperation operation, Function<WriteResult, T> convert) {
         ApiCall<Optional<T>> commit = request("commit", ApiRequest.Idempotency.SAFE_WRITE, json -> {})
                 .reading(done -> committed(done).map(convert));
         return operation
                 .send(commit)
-                .exceptionallyCompose(failure -> Task.cause(failure) instanceof CallException lost && lost.isInDoubt()
-                        ? settle(operation, lost, convert)
-                        : CompletableFuture.failedFuture(failure));
+                .exceptionallyCompose(
+                        failure -> Task.cause(failure) instanceof CallException inDoubt && inDoubt.isInDoubt()
+                                ? resolveOutcome(operation, inDoubt, convert)
+                                : CompletableFuture.failedFuture(failure));
     }
 
     private static Optional<WriteResult> committed(ResponseFields done) throws IOException, MalformedException {
@@ -126,9 +136,12 @@ public record TxCalls(String id) {
         return done.has("sequence_number") ? Optional.of(IdempotentWriter.written(done, 1)) : Optional.empty();
     }
 
-    /** An open transaction stays in doubt, because the commit may still be on its way. */
-    private <T> CompletableFuture<Optional<T>> settle(
-            CancellableOperation operation, CallException lost, Function<WriteResult, T> convert) {
+    /**
+     * Resolves an in-doubt commit by querying the transaction's state. If the transaction is still open, or the query
+     * fails, the outcome stays unknown, because the commit request may still be in transit.
+     */
+    private <T> CompletableFuture<Optional<T>> resolveOutcome(
+            CancellableOperation operation, CallException inDoubt, Function<WriteResult, T> convert) {
         record State<W>(String name, String reason, Optional<W> written) {}
         ApiCall<State<T>> state = ApiRequest.get(PATH)
                 .segment(id)
@@ -140,8 +153,8 @@ public record TxCalls(String id) {
             case "committed" -> found.written();
             case "aborted" ->
                 throw new CompletionException(
-                        new CallException(lost.request(), operation.server(), ApiProblem.aborted(found.reason())));
-            default -> throw new CompletionException(lost);
+                        new CallException(inDoubt.request(), operation.server(), ApiProblem.aborted(found.reason())));
+            default -> throw new CompletionException(inDoubt);
         });
     }
 }

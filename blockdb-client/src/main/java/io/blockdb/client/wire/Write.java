@@ -6,12 +6,12 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A put or a delete.
+ * A put or a delete, as sent in a request.
  *
- * @param value null for a delete
- * @param ttlSeconds its lifetime, or 0
- * @param expiresAt when it expires, in microseconds since the Unix epoch, or 0
- * @param expected the sequence that the key must have, {@link #ABSENT}, or null for no condition
+ * @param value the value; null for a delete
+ * @param ttlSeconds the time to live in seconds, or 0 for none
+ * @param expiresAt the absolute expiry time, in microseconds since the Unix epoch, or 0 for none
+ * @param expected the sequence number that the key must currently have, {@link #ABSENT}, or null for no condition
  */
 public record Write(
         TableName table,
@@ -20,15 +20,18 @@ public record Write(
         long ttlSeconds,
         long expiresAt,
         @Nullable Long expected) {
-    /** The condition that a key is absent. */
+    /** The value of {@link #expected} that requires the key to be absent. */
     public static final long ABSENT = -1;
 
-    /** Whether it is a put that means the same whenever it arrives. */
+    /**
+     * Returns whether this is a put with neither a condition nor a time to live, whose meaning does not depend on when
+     * it arrives.
+     */
     boolean isPlain() {
         return value != null && ttlSeconds == 0 && expected == null;
     }
 
-    /** Writes its fields. The encoding of the request must be base64. */
+    /** Writes this operation's fields into a JSON object. The request must declare the encoding base64. */
     void to(JsonGenerator json) throws IOException {
         if (!table.equals(TableName.DEFAULT)) {
             json.writeStringField("table", table.toString());

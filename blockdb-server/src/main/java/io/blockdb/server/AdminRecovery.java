@@ -25,9 +25,9 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 
 /**
- * The way back into a cluster whose admins have lost their credentials. The owner of a member's directory creates the
- * file {@code RECOVER_ADMIN} there. The member then adds an admin, and puts its token into {@code admin.token}. No
- * request can cause this.
+ * Restores access to a cluster whose admins have lost their credentials. Someone with access to a member's data
+ * directory creates the file {@code RECOVER_ADMIN} there. The member then adds a new admin, and writes a token for it,
+ * valid for one hour, to {@code admin.token}. No network request can trigger this.
  */
 record AdminRecovery(Node node, Path directory, SecurityLog trail) {
     private static final String REQUEST = "RECOVER_ADMIN";
@@ -43,7 +43,8 @@ record AdminRecovery(Node node, Path directory, SecurityLog trail) {
         if (!Files.isRegularFile(directory.resolve(REQUEST))) {
             return StepResult.DONE;
         }
-        // The request waits until the cluster works. Then it goes first, so that no failure makes a second admin.
+        // Leave the request file until the cluster has a quorum. Then delete it before adding the admin, so that a
+        // failure and retry cannot add a second one.
         Task.await(node.awaitCurrent(Consistency.LINEARIZABLE, 0));
         DiskFileSystem disk = new DiskFileSystem();
         Path part = directory.resolve("admin.token.part");
@@ -59,7 +60,7 @@ record AdminRecovery(Node node, Path directory, SecurityLog trail) {
         return StepResult.DONE;
     }
 
-    /** Returns its token. */
+    /** Adds a new admin principal, and returns a short-lived API token for it. */
     private String addAdmin() throws IOException {
         Instant now = node.clock().instant();
         Principals principals = node.principals();

@@ -13,10 +13,11 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
- * Detects arguments that the parser splits in a way the user did not intend. It reads {@code -data} as {@code -d ata},
- * and the server would create a new database of that name. The command line has the same rules.
+ * Rejects arguments that picocli would split into a short option and an attached value, against the user's intent. For
+ * example, it reads {@code -data} as {@code -d ata}, and the server would then create a new database named {@code ata}.
+ * {@code blockdb-cli} applies the same rules.
  */
-@SuppressWarnings("JdkObsolete") // the parser's interface uses Stack
+@SuppressWarnings("JdkObsolete") // picocli's interface uses Stack
 final class AttachedValuePreprocessor implements IParameterPreprocessor {
     private static final String FLAGS = "[hV]*";
 

@@ -9,10 +9,11 @@ import java.time.ZoneOffset;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Formats the security log like the log, in less time than Logback's encoders. Each line of a message becomes a line of
- * its own. Messages have no other control characters, because the trail escapes its input.
+ * Formats security log events in the same layout as the server's log, but faster than Logback's encoders. Each line of
+ * a multi-line message becomes a separate log record. Messages contain no other control characters, because
+ * {@code SecurityLog} and {@code ReadLog} escape their input.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class AuditEncoder {
     private static final int NUMBER_CHARS = 32;
@@ -20,7 +21,10 @@ final class AuditEncoder {
     private final CachingDateFormatter time = new CachingDateFormatter(ServerLogging.TIME, ZoneOffset.UTC);
     private final boolean json;
 
-    /** Gives each line in JSON a key of its own in a second ledger. */
+    /**
+     * The counter for each JSON line's {@code sequenceNumber}, which gives the line a unique key when the log is
+     * imported into another database.
+     */
     private final AtomicLong number = new AtomicLong();
 
     AuditEncoder(LogFormat format) {

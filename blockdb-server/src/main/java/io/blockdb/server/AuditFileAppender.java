@@ -21,15 +21,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the security log to its own file. Logback's appenders silently drop a line that they cannot write. This one
- * throws if the line records a read, so that the read is refused. Any other such line goes to the server's log.
+ * Writes the security log to its own file, without losing lines silently as Logback's appenders do. If a line of the
+ * read audit log cannot be written, this throws, so that the read is rejected. Any other line that cannot be written
+ * goes to the server's log instead.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class AuditFileAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
     private static final Logger LOG = LoggerFactory.getLogger(AuditFileAppender.class);
 
-    /** How long lines may still go to a file that was moved. A check for each line would double the system calls. */
+    /**
+     * The interval between checks of whether the file was moved or deleted, during which lines may still go to the old
+     * file. Checking for every line would double the system calls.
+     */
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final Path file;
@@ -37,11 +41,14 @@ final class AuditFileAppender extends UnsynchronizedAppenderBase<ILoggingEvent> 
     private final LogRollingPolicy rolling;
     private final AuditEncoder encoder;
 
-    /** Null after a failure. A stream, because an interrupted thread would close a channel. */
+    /**
+     * The open audit file; null after a failure or a close, until the next line reopens it. It is a stream because
+     * interrupting a writing thread would close a channel.
+     */
     @GuardedBy("this")
     private @Nullable OutputStream out;
 
-    /** The bytes since the last attempt to begin a new file. */
+    /** The file's size in bytes for rotation. It restarts at 0 after each attempt to rotate, even a failed one. */
     @GuardedBy("this")
     private long size;
 
@@ -51,7 +58,12 @@ final class AuditFileAppender extends UnsynchronizedAppenderBase<ILoggingEvent> 
     @GuardedBy("this")
     private long checkedAt = System.nanoTime();
 
-    /** @throws IOException if the file cannot be written */
+    /**
+     * Opens the audit file for appending.
+     *
+     * @param sizeMax the size in bytes at which the file is rotated
+     * @throws IOException if the file cannot be written
+     */
     AuditFileAppender(Path file, long sizeMax, int filesKept, AuditEncoder encoder) throws IOException {
         this.file = file;
         this.sizeMax = sizeMax;
@@ -62,7 +74,10 @@ final class AuditFileAppender extends UnsynchronizedAppenderBase<ILoggingEvent> 
         this.openedKey = fileKey(file);
     }
 
-    /** What tells a file from a later one of the same name; null if it does not exist. */
+    /**
+     * Returns the file's identity, such as its inode, which distinguishes it from a later file of the same name; null
+     * if the file does not exist.
+     */
     private static @Nullable Object fileKey(Path file) throws IOException {
         try {
             return Objects.requireNonNullElse(
@@ -72,7 +87,10 @@ final class AuditFileAppender extends UnsynchronizedAppenderBase<ILoggingEvent> 
         }
     }
 
-    /** Ends a last line that a full disk has cut, so that it does not spoil the next one. */
+    /**
+     * Opens the file for appending. First terminates a last line that a full disk has truncated, so that the next line
+     * is not joined to it.
+     */
     private static OutputStream open(Path file) throws IOException {
         if (file.toFile().length() > 0) {
             try (RandomAccessFile existing = new RandomAccessFile(file.toFile(), "r");
@@ -86,7 +104,9 @@ final class AuditFileAppender extends UnsynchronizedAppenderBase<ILoggingEvent> 
         return new FileOutputStream(file.toFile(), true);
     }
 
-    /** The inherited method would catch the exception. */
+    /**
+     * Appends an event directly, because the inherited implementation would swallow the exception that rejects a read.
+     */
     @Override
     public void doAppend(ILoggingEvent event) {
         append(event);
@@ -137,7 +157,7 @@ final class AuditFileAppender extends UnsynchronizedAppenderBase<ILoggingEvent> 
         rolling.stop();
     }
 
-    /** A further line opens the file again. */
+    /** Closes the file. Writing another line reopens it. */
     private synchronized void closeFile() {
         OutputStream closing = out;
         try (closing) {

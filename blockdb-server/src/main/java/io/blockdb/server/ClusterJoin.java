@@ -29,20 +29,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a running single server a member of a cluster. Two ledgers cannot be merged, so the server must hold no data.
- * It moves its own ledger aside ({@link JoinFiles}) and restarts as a member. If the cluster does not accept it, it
- * moves its ledger back and restarts alone.
+ * Turns a running standalone server into a cluster member, for the Redis command {@code CLUSTERJOIN}. Two ledgers
+ * cannot be merged, so the server must hold no user data. It moves its own ledger aside ({@link JoinFiles}), and
+ * restarts as a member. If the cluster does not accept it, it moves its ledger back, and restarts standalone.
  *
- * <p>Threading: any thread. A join has a thread of its own, because copying the ledger can outlast the request.
+ * <p>Threading: thread-safe. Each join runs on its own thread, because copying the cluster's ledger can outlast the
+ * request.
  */
 final class ClusterJoin {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterJoin.class);
     private static final int CONNECT_MILLIS = 5_000;
     private static final int PORT_MAX = 65_535;
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final TableName TABLES = TableName.of("_tables");
 
-    /** Part of the leader's answer if a running member has this server's name. */
+    /** A fragment of the leader's error message when a running member already has this server's node id. */
     private static final String NAME_TAKEN = "is a member already";
 
     private final Server server;
@@ -57,33 +58,33 @@ final class ClusterJoin {
     }
 
     /**
-     * Joins the cluster of the member with an HTTP address. The future completes when this server is a member. It fails
-     * with the reason if the server cannot join, or is still joining after {@code server.request_timeout}.
+     * Starts joining the cluster of the member at an HTTP address. The future completes once this server is a member.
+     * It fails with the reason if the server cannot join, or is still joining after {@code server.request_timeout}.
      */
     CompletableFuture<?> start(String address) {
         if (!running.compareAndSet(false, true)) {
             return CompletableFuture.failedFuture(stillJoining());
         }
-        CompletableFuture<?> answer = new CompletableFuture<>();
-        DaemonThreads.start("blockdb-join", () -> run(address, answer));
-        return answer;
+        CompletableFuture<?> result = new CompletableFuture<>();
+        DaemonThreads.start("blockdb-join", () -> run(address, result));
+        return result;
     }
 
-    private void run(String address, CompletableFuture<?> answer) {
+    private void run(String address, CompletableFuture<?> result) {
         try {
             try {
-                join(address, answer);
+                join(address, result);
             } finally {
                 running.set(false);
             }
-            answer.complete(null);
+            result.complete(null);
         } catch (IOException | RuntimeException | Error e) {
             LOG.warn("CLUSTERJOIN failed: {}", FileErrorText.text(e));
-            answer.completeExceptionally(e);
+            result.completeExceptionally(e);
         }
     }
 
-    private void join(String address, CompletableFuture<?> answer) throws IOException {
+    private void join(String address, CompletableFuture<?> result) throws IOException {
         if (MemberFiles.isDetached(config.get(DatabaseSettings.DATA_DIR))) {
             throw new IOException("this server has a detached copy, which joins no cluster");
         }
@@ -97,7 +98,7 @@ final class ClusterJoin {
         requireListening(address);
         LOG.info("Joining the cluster of {}", address);
         server.restart(() -> moveAside(address));
-        awaitMembership(address, answer);
+        awaitMembership(address, result);
     }
 
     private void requireMemberWith(String address) throws IOException {
@@ -116,7 +117,10 @@ final class ClusterJoin {
         }
     }
 
-    /** Deleted and expired values count as data, because their history does. */
+    /**
+     * Throws if the ledger has any entry or definition of a user table. Deleted and expired values also count, because
+     * their history is data.
+     */
     private static void requireNoData(BlockDb db, String address) throws IOException {
         try (LedgerEntries entries = db.ledgerEntries(Long.MAX_VALUE)) {
             while (entries.next()) {
@@ -154,7 +158,10 @@ final class ClusterJoin {
         }
     }
 
-    /** Finds a mistyped address before any client is disconnected. */
+    /**
+     * Checks that the member's Raft port accepts connections, to catch a mistyped address before any client is
+     * disconnected.
+     */
     private static void requireListening(String address) throws IOException {
         Peer member = Peer.at(address);
         try (Socket socket = new Socket()) {
@@ -169,7 +176,10 @@ final class ClusterJoin {
         }
     }
 
-    /** Looks for data again, because clients could write until the database was closed. */
+    /**
+     * Moves the closed database aside. First checks again that it has no user data, because clients could write until
+     * it was closed.
+     */
     private void moveAside(String address) throws IOException {
         DirectoryLock lock = files.lock();
         try (lock) {
@@ -181,7 +191,7 @@ final class ClusterJoin {
         }
     }
 
-    private void awaitMembership(String address, CompletableFuture<?> answer) throws IOException {
+    private void awaitMembership(String address, CompletableFuture<?> result) throws IOException {
         long end =
                 System.nanoTime() + config.get(ServerSettings.REQUEST_TIMEOUT).toNanos();
         Node node = server.node();
@@ -195,15 +205,15 @@ final class ClusterJoin {
                 });
                 throw notJoined(cause);
             }
-            if (System.nanoTime() - end > 0 && !answer.isDone()) {
+            if (System.nanoTime() - end > 0 && !result.isDone()) {
                 if (!files.hasCopied()) {
                     server.restart(files::recover);
                     throw notJoined(cause + ". Check that " + address + " is in a cluster, and that both servers have"
                             + " the same CLUSTER_SECRET or certificate authority");
                 }
-                answer.completeExceptionally(stillJoining());
+                result.completeExceptionally(stillJoining());
             }
-            LockSupport.parkNanos(LOOK_NANOS);
+            LockSupport.parkNanos(POLL_NANOS);
         }
         if (node.opened().isCompletedExceptionally()) {
             String cause = node.status().cause();
@@ -214,7 +224,10 @@ final class ClusterJoin {
         NetworkExposure.of(config.joining(address)).warnings().values().forEach(LOG::warn);
     }
 
-    /** The join continues if the first block arrived while the member was being stopped. */
+    /**
+     * Returns the error for a join that was rolled back. If the first block arrived while the member was being stopped,
+     * the join continues instead, and the error says so.
+     */
     private IOException notJoined(String cause) {
         return server.isClustered()
                 ? stillJoining()

@@ -28,9 +28,12 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * Runs the three members that {@code blockdb-cli init} has prepared, in this process and on free ports of the loopback.
- * So they have TLS, authentication and a secret, as in production. Each gets writes and reads through HTTP and gRPC,
- * and two of them forward the writes. The third member starts twice: it joins, and then returns as after an upgrade.
+ * The cluster workload of the training run for the server's class data sharing (CDS) archive; see
+ * {@link StartTraining}. It runs the three members that {@code blockdb-cli init} has prepared, in this process and on
+ * free loopback ports. They therefore use TLS, authentication and a cluster secret, as in production.
+ *
+ * <p>Each member receives writes and reads through HTTP and gRPC, and the two followers forward their writes. The third
+ * member starts twice: first it joins, and then it restarts, as after an upgrade.
  */
 final class ClusterTraining {
     private static final String HOST = "127.0.0.1";
@@ -40,7 +43,7 @@ final class ClusterTraining {
     private static final int FIRST_PUTS = 2;
     private static final Duration RETRY_PAUSE = Duration.ofMillis(50);
 
-    /** A slow machine makes fewer puts. */
+    /** The time limit of one round of load. A slow machine makes fewer puts instead of taking longer. */
     private static final Duration LOAD_TIME = Duration.ofSeconds(20);
 
     private final Path folder;
@@ -48,10 +51,17 @@ final class ClusterTraining {
     private final String token;
     private final List<Member> members = new ArrayList<>();
 
-    /** The sockets keep the ports from other programs until the member starts. */
+    /**
+     * One member of the training cluster.
+     *
+     * @param reservations bound sockets that keep other programs off the member's ports until it starts
+     */
     private record Member(String id, int port, int raftPort, List<Socket> reservations) {}
 
-    /** Takes the folder of {@code init}, whose members are node1, node2 and node3. */
+    /**
+     * Prepares a training run in the directory that {@code blockdb-cli init} has created for the members node1, node2
+     * and node3.
+     */
     ClusterTraining(Path folder) throws IOException, GeneralSecurityException {
         this.folder = folder;
         tls = trusting(folder.resolve("keep/ca.pem"));
@@ -83,7 +93,9 @@ final class ClusterTraining {
         return socket;
     }
 
-    /** Starts the members, makes about this many puts, and stops them. It tries a refused call until it succeeds. */
+    /**
+     * Starts the members, makes about {@code puts} puts in total, and stops the members. A rejected request is retried.
+     */
     void run(int puts) throws IOException, ConfigException {
         try (Server first = listen(members.get(0));
                 Server second = listen(members.get(1))) {
@@ -100,7 +112,10 @@ final class ClusterTraining {
         return Server.listen(reader.read().config());
     }
 
-    /** Only one member at a time can run as the whole command, because that configures the log of the process. */
+    /**
+     * Runs a member through the full {@link ServerCommand} until {@code work} has finished. Only one member at a time
+     * can run this way, because the command configures the process's logging.
+     */
     private void serve(Member member, Runnable work) throws IOException {
         ServerCommand command = new ServerCommand(System.out, System.err, variables(member));
         command.stopAfter(port -> work.run());
@@ -121,7 +136,10 @@ final class ClusterTraining {
         return folder.resolve(member.id()).resolve("blockdb.toml");
     }
 
-    /** Overrides the addresses of the settings file, and its paths, which begin in the member's folder. */
+    /**
+     * Returns the environment variables that override a member's settings file: loopback addresses, and paths resolved
+     * against the member's directory.
+     */
     private Map<String, String> variables(Member member) {
         Path own = folder.resolve(member.id());
         String peers = members.stream()
@@ -140,7 +158,10 @@ final class ClusterTraining {
                         own.resolve("cluster.secret").toString()));
     }
 
-    /** Makes this many puts with each protocol at each member, all at the same time. */
+    /**
+     * Makes up to {@code puts} puts with each protocol at each member, using one concurrent client for each
+     * combination.
+     */
     private void load(int puts) {
         long end = System.nanoTime() + LOAD_TIME.toNanos();
         List<CompletableFuture<Void>> clients = new ArrayList<>();
@@ -160,10 +181,10 @@ final class ClusterTraining {
             int done = 0;
             do {
                 String key = UUID.randomUUID().toString();
-                boolean answered = put(connection, grpc, key)
+                boolean succeeded = put(connection, grpc, key)
                         && (done % PUTS_FOR_A_GET != 0 || get(connection, grpc, key))
                         && (done > 0 || grpc || connection.http("GET /health/ready", ""));
-                if (answered) {
+                if (succeeded) {
                     done++;
                 } else {
                     LockSupport.parkNanos(RETRY_PAUSE.toNanos());

@@ -13,10 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles SIGHUP: reads the settings again and applies those that can change while the server is running, which are the
- * log levels and the certificates. If any setting is wrong, or a file cannot be used, nothing changes.
+ * Handles SIGHUP: rereads the settings, and applies those that can change while the server is running, which are the
+ * log levels and the certificates. If any setting is invalid, or a file cannot be used, nothing changes.
  *
- * <p>Threading: one reload at a time.
+ * <p>Threading: thread-safe; reloads are serialised.
  */
 final class ConfigReloader {
     private static final Logger LOG = LoggerFactory.getLogger(ConfigReloader.class);
@@ -33,7 +33,7 @@ final class ConfigReloader {
         this.server = server;
     }
 
-    /** Reloads the settings. Errors are logged. */
+    /** Reloads the settings. Errors are logged rather than thrown. */
     synchronized void run() {
         try {
             LoadedConfig loaded = reader.read();

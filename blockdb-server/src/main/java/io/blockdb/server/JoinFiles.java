@@ -19,18 +19,18 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The changes that {@link ClusterJoin} makes to a data directory. The server's own database moves to {@code
- * raft/before-join}, and is never deleted. One file in {@code raft} holds the address of a member. Its name is the
- * state of the join, so that the next start can finish after a crash:
+ * The crash-safe changes that {@link ClusterJoin} makes to a data directory. The server's own database moves to
+ * {@code raft/before-join}, and is never deleted. A marker file in {@code raft} holds the address of a cluster member.
+ * The marker's name is the state of the join, so that the next start can recover after a crash:
  *
  * <pre>
- *   MOVING    the own database is being moved, in either direction; the next start moves it back
+ *   MOVING    the server's own database is being moved, in either direction; the next start moves it back
  *   JOINING   the member has started; the next start continues if it has copied a block, and undoes the join if not
- *   UNDOING   the member's files are being deleted; the next start continues with that
+ *   UNDOING   the member's files are being deleted; the next start finishes deleting them
  *   JOINED    the server is a member
  * </pre>
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class JoinFiles {
     private static final List<String> DATABASE =
@@ -56,8 +56,9 @@ final class JoinFiles {
     }
 
     /**
-     * Adds the cluster that this directory belongs to, unless the settings name one themselves. A detached copy has
-     * none. Neither have shards that were restored to the past, because other members would write to them.
+     * Returns the settings extended by the cluster that this data directory belongs to, unless they already name a
+     * cluster. A detached copy joins no cluster. Neither do shards that were restored to an earlier point in time,
+     * because other members would write to them.
      */
     ServerConfig applyTo(ServerConfig config) throws IOException {
         if (MemberFiles.isHalfMoved(root)) {
@@ -79,13 +80,13 @@ final class JoinFiles {
         return config.joining(address);
     }
 
-    /** Whether the member has received a block of the cluster's ledger. */
+    /** Returns whether the joining member has received any block of the cluster's ledger. */
     boolean hasCopied() throws IOException {
         Path ledger = root.resolve("ledger");
         return Files.exists(ledger) && files.list(ledger).stream().anyMatch(name -> name.endsWith(".seg"));
     }
 
-    /** Keeps writers out of the directory. The database must be closed. */
+    /** Takes the data directory's exclusive lock, which keeps other writers out. The database must be closed. */
     DirectoryLock lock() throws IOException {
         DirectoryLock lock = DirectoryLock.exclusive(files, root);
         if (lock == null) {
@@ -94,7 +95,7 @@ final class JoinFiles {
         return lock;
     }
 
-    /** Refuses a database that cannot be moved aside, because a part of it is a mount point or a symbolic link. */
+    /** Throws if the database cannot be moved aside, because part of it is a mount point or a symbolic link. */
     void requireMovable(String address) throws IOException {
         Volumes.requireMovable(
                 files,
@@ -103,7 +104,10 @@ final class JoinFiles {
                 "To join, start a server with an empty data directory, an empty volume and --join " + address);
     }
 
-    /** Moves the own database aside and records the address. The caller holds the {@link #lock}. */
+    /**
+     * Begins a join: records the member's address, and moves the server's own database aside. The caller must hold the
+     * {@link #lock}.
+     */
     void begin(String address) throws IOException {
         requireMovable(address);
         files.createDirectories(aside);
@@ -118,17 +122,17 @@ final class JoinFiles {
         advance(moving, joining);
     }
 
-    /** Records that the server is a member. */
+    /** Records that the join has succeeded, and the server is a member. */
     void finish() throws IOException {
         advance(joining, joined);
     }
 
-    /** Records that the cluster has refused this server, so that {@link #recover} undoes the join. */
+    /** Records that the cluster has rejected this server, so that {@link #recover} undoes the join. */
     void abandon() throws IOException {
         advance(joining, undoing);
     }
 
-    /** Finishes or undoes a join that has not ended. The database must be closed. */
+    /** Completes or undoes an interrupted join, depending on its marker file. The database must be closed. */
     void recover() throws IOException {
         if (Stream.of(moving, joining, undoing).noneMatch(Files::exists)) {
             return;
@@ -175,7 +179,10 @@ final class JoinFiles {
         }
     }
 
-    /** Fails instead of replacing a file. */
+    /**
+     * Moves the database's files from one directory to another, and syncs both directories. Fails rather than overwrite
+     * a file.
+     */
     private void move(Path from, Path to) throws IOException {
         for (String name : DATABASE) {
             if (Files.exists(from.resolve(name), LinkOption.NOFOLLOW_LINKS)) {

@@ -11,13 +11,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Compares the data directory with {@code database.ledger_id}, before the server opens it or listens. Otherwise a lost
- * volume or a wrong path would begin an empty ledger, which has no admin and takes the backup's URL.
+ * Checks that the data directory contains the ledger named by {@code database.ledger_id}, before the server opens it or
+ * listens. Without this check, a lost volume or a wrong path would start an empty ledger, which has no admin and takes
+ * over the backup's URL.
  */
 final class LedgerIdCheck {
     private LedgerIdCheck() {}
 
-    /** An empty member passes. It compares the id itself, before it joins or forms a cluster. */
+    /**
+     * Throws if a ledger id is configured and the data directory does not contain that ledger. A cluster member without
+     * a ledger passes, because it checks the id itself before it joins or forms a cluster.
+     */
     static void require(ServerConfig config) throws IOException {
         LedgerId expected = config.get(DatabaseSettings.LEDGER_ID).orElse(null);
         if (expected == null) {
@@ -37,7 +41,10 @@ final class LedgerIdCheck {
                         : "To serve this other ledger, give it its own settings and its own backup"));
     }
 
-    /** A former member needs no peers in its settings, because its cluster can invite it. */
+    /**
+     * Returns whether a server without a ledger could get one from a cluster. A former member qualifies even without
+     * peers in its settings, because its cluster can invite it.
+     */
     private static boolean mayJoin(ServerConfig config, Path directory) {
         return !config.peers().isEmpty()
                 || config.get(ClusterSettings.JOIN).isPresent()

@@ -15,13 +15,13 @@ import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * Rotates a log and keeps the last files beside it, compressed, the newest as {@code NAME.1.gz}. Logback's own policy
- * interprets the name as a pattern, in which a {@code %} cannot be escaped.
+ * Rotates a log file, and keeps the most recent old files beside it, gzipped, with the newest named {@code NAME.1.gz}.
+ * It replaces Logback's own policy, which interprets the file name as a pattern in which {@code %} cannot be escaped.
  *
  * <p>A full file is renamed to {@code NAME.full}, and compressed in the background. If that fails or the server is
  * killed, the file stays until the next rotation.
  *
- * <p>Threading: the appender calls it while holding its lock. So the compressing thread must not log.
+ * <p>Threading: the appender calls this class while holding its lock, so the compressing thread must not log.
  */
 final class LogRollingPolicy implements RollingPolicy {
     private final Path file;
@@ -31,7 +31,9 @@ final class LogRollingPolicy implements RollingPolicy {
     private boolean started;
 
     /**
-     * @param count number of files to keep
+     * Creates a rotation policy for a log file.
+     *
+     * @param count the number of compressed files to keep
      */
     LogRollingPolicy(Path file, int count) {
         this.file = file;
@@ -39,7 +41,7 @@ final class LogRollingPolicy implements RollingPolicy {
         this.count = count;
     }
 
-    /** The compression must keep up with the log of reads. */
+    /** A gzip stream at the fastest compression level, so that it keeps up with the read audit log. */
     private static final class FastGzipStream extends GZIPOutputStream {
         FastGzipStream(OutputStream out) throws IOException {
             super(out, 64 << 10);
@@ -51,7 +53,10 @@ final class LogRollingPolicy implements RollingPolicy {
         return file.resolveSibling(file.getFileName() + "." + number + ".gz");
     }
 
-    /** Starts a new file. If that fails, the appender continues with the old one, and nothing is lost. */
+    /**
+     * Renames the current log file, and starts compressing it in the background. If the rename fails, the appender
+     * continues with the old file, and nothing is lost.
+     */
     @Override
     public void rollover() throws RolloverFailure {
         compression.join();
@@ -63,12 +68,15 @@ final class LogRollingPolicy implements RollingPolicy {
         } catch (IOException | UncheckedIOException e) {
             throw new RolloverFailure(file + " could not be rotated, so logging continues in the same file: " + e, e);
         }
-        // The next rotation tries a failed compression again, and reports the cause.
+        // If compression fails, the next rotation retries it and reports the cause.
         compression = CompletableFuture.runAsync(this::compress, task -> new Thread(task, "blockdb-log-gzip").start())
                 .handle((done, failure) -> failure == null);
     }
 
-    /** The older files move only after the compression, so repeated failures do not delete one after another. */
+    /**
+     * Compresses {@code NAME.full} into {@code NAME.1.gz}. The older files are renumbered only after compression has
+     * succeeded, so that repeated failures do not delete them one by one.
+     */
     private void compress() {
         Path partial = file.resolveSibling(file.getFileName() + ".partial");
         try {
@@ -111,7 +119,7 @@ final class LogRollingPolicy implements RollingPolicy {
         started = true;
     }
 
-    /** Waits for the compression. */
+    /** Waits for any background compression to finish. */
     @Override
     public void stop() {
         compression.join();

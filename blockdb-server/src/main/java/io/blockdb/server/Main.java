@@ -16,7 +16,8 @@ public final class Main {
 
     /** Runs the command, and exits with its exit code. */
     public static void main(String[] args) {
-        // A member that restarts may get another IP address. The JDK would keep the old one for 30 seconds.
+        // Shorten the DNS cache: a restarted member may get a new IP address, and the JDK would keep the old one for 30
+        // seconds.
         if (Security.getProperty(NAME_CACHE_SECONDS) == null && System.getProperty("sun.net.inetaddr.ttl") == null) {
             Security.setProperty(NAME_CACHE_SECONDS, "5");
         }

@@ -19,21 +19,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a member's data directory start as that member, also if the settings name no cluster. As a single server it
- * would give the ledger a second history.
+ * Makes a server that starts on a cluster member's data directory run as that member, even if its settings name no
+ * cluster. Running standalone would fork the ledger's history.
  */
 final class MemberDirectory {
     private MemberDirectory() {}
 
     /**
-     * Adds the member's name, its address and the number of shards to settings that have neither peers nor a server to
-     * join.
+     * Completes settings that have neither peers nor a server to join with the node id, address and shard layout from a
+     * member's data directory. Other settings are returned unchanged.
      *
-     * @throws IOException if the server would not listen where the other members look for it
+     * @throws IOException if the server would not listen at the address where the other members expect it
      */
     static ServerConfig applyTo(ServerConfig config) throws IOException {
         Path directory = config.get(DatabaseSettings.DATA_DIR);
-        // Without this look, a single server would load classes of Raft.
+        // Check for the member's marker file first, so that a standalone server loads no Raft classes.
         if (!config.peers().isEmpty()
                 || config.get(ClusterSettings.JOIN).isPresent()
                 || !Files.exists(DataDirectory.memberMarkIn(directory))) {
@@ -57,7 +57,10 @@ final class MemberDirectory {
                 layout == null ? config.get(ClusterSettings.REPLICATION_FACTOR) : layout.replicas());
     }
 
-    /** A recovery replaces a damaged file. */
+    /**
+     * Reads the member's peer file. During a cluster recovery, which replaces that file, an unreadable one yields null
+     * instead of an error.
+     */
     private static @Nullable PeerFile read(Path directory, boolean recovers) throws IOException {
         try {
             return PeerFile.read(new DiskFileSystem(), directory);
@@ -69,7 +72,11 @@ final class MemberDirectory {
         }
     }
 
-    /** The host is not taken from the directory: a server must not open itself to the network without being told to. */
+    /**
+     * Returns the member's address as the cluster knows it, after checking that the configured host covers it. The
+     * listening host is never taken from the directory, because a server must not expose itself to the network unless
+     * configured to.
+     */
     private static Peer formerAddress(ServerConfig config, String name, String raftAddress) throws IOException {
         Peer known = Peer.at(raftAddress);
         String listening = config.get(ServerSettings.HOST);
@@ -87,7 +94,7 @@ final class MemberDirectory {
             return bound.isAnyLocalAddress()
                     || List.of(InetAddress.getAllByName(host)).contains(bound);
         } catch (UnknownHostException notYet) {
-            return true; // A name may get its address later than this server starts.
+            return true; // The name's DNS record may appear only after this server has started.
         }
     }
 

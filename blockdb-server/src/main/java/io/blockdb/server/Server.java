@@ -27,13 +27,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A server: a node, its HTTP interface, and the protocol of Redis if that is on.
+ * A running BlockDB server: the current {@link ServerInstance}, with its node and its HTTP and gRPC interfaces, and the
+ * optional Redis protocol listener. The instance is replaced when the server joins a cluster.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class Server implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Server.class);
-    private static final long SAY_AFTER_MILLIS = 500;
+    private static final long REPORT_INTERVAL_MILLIS = 500;
 
     private final ServerConfig config;
     private final Environment environment;
@@ -55,8 +56,8 @@ public final class Server implements AutoCloseable {
     }
 
     /**
-     * Opens a database and serves it. The server listens immediately, and answers that it is not ready until the
-     * database is open. This method returns when it is.
+     * Starts a server, and returns once its database is open. The server listens immediately, and reports that it is
+     * not ready until then.
      *
      * @throws IOException if the database cannot be opened, or a certificate cannot be used
      */
@@ -73,8 +74,8 @@ public final class Server implements AutoCloseable {
     }
 
     /**
-     * As {@link #start}, but returns as soon as the server listens, while the database is still being opened. Closing
-     * the server cancels that.
+     * Starts a server, and returns as soon as it listens, while the database is still being opened. Closing the server
+     * cancels the opening.
      *
      * @throws IOException if a certificate cannot be used
      */
@@ -82,7 +83,7 @@ public final class Server implements AutoCloseable {
         return listen(config, Environment.system());
     }
 
-    /** As {@link #listen(ServerConfig)}, with another disk or clock. */
+    /** Starts a server like {@link #listen(ServerConfig)}, with a custom file system or clock. */
     static Server listen(ServerConfig config, Environment environment) throws IOException {
         Certificates certificates = Certificates.read(config, Clocks.calendar().instant());
         JoinFiles files = new JoinFiles(config.get(DatabaseSettings.DATA_DIR));
@@ -115,22 +116,22 @@ public final class Server implements AutoCloseable {
                 new ClusterJoin(this, config, files)::start);
     }
 
-    /** Fails once {@link #close} was called. */
+    /** Throws if {@link #close} has been called. */
     synchronized void requireRunning() throws IOException {
         if (closed) {
             throw new IOException("the server is stopping");
         }
     }
 
-    /** A change of the data directory. */
+    /** A modification of the data directory, which runs while the database is closed. */
     interface Change {
         void run() throws IOException;
     }
 
     /**
-     * Closes the database, changes its directory, and serves what is there afterwards, also if the change fails. All
-     * clients are disconnected after their current request, because their logins and transactions belong to the old
-     * ledger.
+     * Closes the database, modifies its directory, and serves the directory's new contents, even if the modification
+     * fails. All clients are disconnected after their current request, because their logins and transactions belong to
+     * the old ledger.
      */
     synchronized void restart(Change change) throws IOException {
         requireRunning();
@@ -144,7 +145,10 @@ public final class Server implements AutoCloseable {
         }
     }
 
-    /** As {@code BackupTask.lacksLastWrites}. */
+    /**
+     * Returns whether the continuous backup's final upload failed, and no other member has taken it over. Call this
+     * after {@link #close}.
+     */
     boolean backupLacksLastWrites() {
         return instance.backup().lacksLastWrites();
     }
@@ -173,9 +177,10 @@ public final class Server implements AutoCloseable {
     }
 
     /**
-     * Waits until a future completes.
+     * Blocks until {@code stop} completes or the server fails.
      *
-     * @throws IOException if nothing is served any more, because a {@link #restart} has failed or the backup is ahead
+     * @throws IOException if the server has stopped serving, because a {@link #restart} failed or the continuous backup
+     *     is ahead of the ledger
      */
     void runUntil(CompletableFuture<?> stop) throws IOException {
         if (CompletableFuture.anyOf(stop, failure).join() instanceof IOException fatal) {
@@ -183,31 +188,30 @@ public final class Server implements AutoCloseable {
         }
     }
 
-    /** Whether this server is a member of a cluster, or is about to become one. */
+    /** Returns whether this server is a cluster member, or is becoming one. */
     boolean isClustered() {
         return instance.config().clustered();
     }
 
     /**
-     * Waits until the database is open or the other future completes.
+     * Waits until the database is open, or {@code stop} completes.
      *
-     * @param waiting receives the reasons for waiting that {@link StartupReport} selects
+     * @param waiting receives the reasons for the wait, as filtered by {@link StartupReport}
      * @return whether the database is open
      * @throws IOException if the database cannot be opened
      */
-    boolean awaitOpen(CompletableFuture<?> orElse, Consumer<String> waiting) throws IOException {
+    boolean awaitOpen(CompletableFuture<?> stop, Consumer<String> waiting) throws IOException {
         Node node = node();
         CompletableFuture<?> opened = node.opened();
-        CompletableFuture<?> either =
-                CompletableFuture.anyOf(opened, orElse).handle((done, failure) -> Optional.empty());
+        CompletableFuture<?> either = CompletableFuture.anyOf(opened, stop).handle((done, failure) -> Optional.empty());
         StartupReport report = new StartupReport(waiting);
         while (either.copy()
-                        .completeOnTimeout(null, SAY_AFTER_MILLIS, TimeUnit.MILLISECONDS)
+                        .completeOnTimeout(null, REPORT_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)
                         .join()
                 == null) {
             String reason = node.status().cause();
             if (!either.isDone()) {
-                report.waiting(reason, Duration.ofMillis(SAY_AFTER_MILLIS));
+                report.waiting(reason, Duration.ofMillis(REPORT_INTERVAL_MILLIS));
             }
         }
         if (!opened.isDone()) {
@@ -217,22 +221,25 @@ public final class Server implements AutoCloseable {
         return true;
     }
 
-    /** The node that this server serves. */
+    /** Returns the current node, which changes when the server joins a cluster. */
     Node node() {
         return instance.node();
     }
 
-    /** All routes. */
+    /** Returns all HTTP routes. */
     List<Route> routes() {
         return instance.http().routes();
     }
 
-    /** The port that the server listens on. */
+    /** Returns the HTTP port that the server listens on. */
     public int port() {
         return instance.http().port();
     }
 
-    /** Closing waits for the thread of the backup, so it needs another one. */
+    /**
+     * Arranges for the server to stop serving if the continuous backup requires that, for example because it is ahead
+     * of the ledger. Stopping runs on a new thread, because it waits for the backup's own thread.
+     */
     private void watchBackup() {
         var unused = instance.backup()
                 .refusal()
@@ -253,7 +260,10 @@ public final class Server implements AutoCloseable {
         }
     }
 
-    /** Starts the duty that takes renewed certificates. It ends with the present instance. */
+    /**
+     * Starts the background task that reloads renewed TLS certificates, if TLS is on. The task ends with the current
+     * {@link ServerInstance}.
+     */
     private void watchCertificates() {
         if (instance.shown().get() != null) {
             Duty duty = new Duty("tls", "reading the server's certificate", this::renewCertificates)
@@ -263,16 +273,20 @@ public final class Server implements AutoCloseable {
         }
     }
 
-    /** Reads without the lock, so that a volume that hangs cannot keep the server from stopping. */
+    /**
+     * Checks the certificate files, and applies them if they have changed. The files are read without holding the lock,
+     * so that a hung volume cannot prevent the server from stopping.
+     */
     private StepResult renewCertificates() throws IOException {
         Certificates inUse = Objects.requireNonNull(instance.shown().get());
         Certificates renewed = inUse.renewed(Clocks.calendar().instant());
         if (renewed == null) {
             return StepResult.DONE;
         }
-        // A restart holds this lock while it ends the duty. It does not wait for the step.
+        // This cannot deadlock: a restart holds the lock while it stops this task, but does not wait for a running
+        // step.
         synchronized (this) {
-            // SIGHUP may have brought other files meanwhile.
+            // SIGHUP may have loaded other certificates in the meantime.
             if (!closed && inUse.equals(instance.shown().get())) {
                 reload(renewed);
             }
@@ -280,7 +294,7 @@ public final class Server implements AutoCloseable {
         return StepResult.DONE;
     }
 
-    /** Applies new certificates while the server is running. */
+    /** Switches the running server to new TLS certificates. Does nothing if {@code certificates} is null. */
     synchronized void reload(@Nullable Certificates certificates) {
         if (certificates != null) {
             instance.replaceCertificates(certificates);

@@ -20,17 +20,17 @@ import picocli.CommandLine.TypeConversionException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
- * The command-line arguments. The options for settings are generated from the list of settings, so that each setting is
- * defined in one place.
+ * The parsed command-line arguments of {@code blockdb-server}. The options for settings are generated from the list of
+ * settings, so that each setting is defined in only one place.
  *
  * @param task what the command should do
- * @param settings values as text, by the full name of the setting
- * @param file the settings file that is named; null: none
- * @param stopsAtEof whether the end of standard input stops the server
+ * @param settings the values given as options, keyed by the setting's full name
+ * @param file the settings file given with {@code --config}; null if there is none
+ * @param stopsAtEof whether the server stops when standard input is closed
  */
 record ServerArguments(
         Task task, Map<String, String> settings, @Nullable Path file, boolean stopsAtEof) {
-    /** The tasks of the command. */
+    /** The actions that {@code blockdb-server} can perform. */
     enum Task {
         SERVE,
         HELP,
@@ -40,7 +40,7 @@ record ServerArguments(
         CHECK_CONFIG
     }
 
-    /** The arguments are not valid. The message says which, and suggests what was probably meant. */
+    /** Thrown for invalid command-line arguments. The message names the argument, and may suggest what was meant. */
     static final class UsageException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -60,9 +60,9 @@ record ServerArguments(
     }
 
     /**
-     * Parses the arguments.
+     * Parses the command-line arguments.
      *
-     * @throws UsageException if they are not valid
+     * @throws UsageException if they are invalid
      */
     static ServerArguments parse(String... words) throws UsageException {
         CommandLine line = new CommandLine(spec());
@@ -105,12 +105,12 @@ record ServerArguments(
                 + "; see 'blockdb-server --help'";
     }
 
-    /** The help text. */
+    /** Returns the text that {@code --help} prints. */
     static String help() {
         return new CommandLine(spec()).getUsageMessage(Ansi.OFF);
     }
 
-    /** The command's definition for picocli. */
+    /** Builds the picocli specification of the command and its options. */
     static CommandSpec spec() {
         CommandSpec spec = CommandSpec.create().name("blockdb-server");
         spec.usageMessage()

@@ -41,8 +41,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * The command {@code blockdb-server}. It reads arguments and settings, starts the server, reports its state, and stops
- * it on request. Each line on standard output states one fact. Warnings and errors go to standard error.
+ * The command {@code blockdb-server}. It reads the arguments and settings, starts the server, prints a startup report,
+ * and stops the server on request. Each line on standard output states one fact. Warnings and errors go to standard
+ * error.
  */
 final class ServerCommand {
     private static final int SIGNALLED = 128;
@@ -62,12 +63,15 @@ final class ServerCommand {
         this.environment = environment;
     }
 
-    /** Makes the server stop as soon as some work with its port is done. */
+    /**
+     * Makes the server run {@code work} with its port once the database is open, and then stop, instead of waiting for
+     * a signal.
+     */
     void stopAfter(IntConsumer work) {
         onlyWork = work;
     }
 
-    /** Runs the command. Returns the exit code. */
+    /** Runs the command, and returns the process's exit code. */
     int run(String... words) {
         try {
             ServerArguments arguments = ServerArguments.parse(words);
@@ -132,12 +136,14 @@ final class ServerCommand {
     }
 
     /**
-     * Reports a {@code server.host} that has no address. DNS or a network interface may come up later than the server,
-     * so at a start this is a failure, which a supervisor retries, and not an invalid setting, which it does not.
+     * Reports a {@code server.host} that cannot be resolved, and returns the exit code. DNS or a network interface may
+     * come up after the server. At startup this therefore counts as a failure, which a supervisor retries, rather than
+     * as an invalid setting, which it does not.
      */
     private int failUnresolved(ServerArguments.Task task, String host) {
         String problem = "server.host: '" + host + "' cannot be resolved";
-        // Only an IPv6 address has colons, and it needs no lookup unless it names an interface after a percent sign.
+        // A host with a colon can only be an IPv6 literal, which needs no lookup unless it names an interface after a
+        // percent sign. So a retry cannot help.
         if (host.contains(":") && !host.contains("%")) {
             return fail(ServerExitCode.USAGE, problem + ". Expected a host name or an IP address, without a port");
         }
@@ -197,8 +203,8 @@ final class ServerCommand {
             administered = !config.get(AuthSettings.ENABLED)
                     || server.node().principals().list().stream().anyMatch(Principal::isAdmin);
         } catch (CorruptionException e) {
-            // A damaged ledger is served for reading, which the warning below explains. The entry of an admin may be in
-            // the unreadable part.
+            // A corrupt ledger is served read-only, as the warning below explains. An admin's entry may be in the
+            // unreadable part.
             err.println("Warning: cannot determine whether there is an admin: " + e.getMessage());
         } catch (UnavailableException e) {
             // The database is already being reopened, so the server continues. The log and /health report the progress.
@@ -239,7 +245,10 @@ final class ServerCommand {
                 "BlockDB server listening on " + (host.contains(":") ? "[" + host + "]" : host) + ":" + server.port());
     }
 
-    /** Jetty needs these slow parts of the JDK at the end of the start. Another core prepares them meanwhile. */
+    /**
+     * Initialises the JDK's MBean server and locale data on a background thread. Both are slow to load, and Jetty needs
+     * them at the end of startup.
+     */
     private static void preload() {
         DaemonThreads.start("blockdb-preload", () -> {
             var unusedBeans = ManagementFactory.getPlatformMBeanServer();
@@ -247,7 +256,10 @@ final class ServerCommand {
         });
     }
 
-    /** Done first: a signal without a handler ends the process immediately. */
+    /**
+     * Installs the signal handlers. This must happen early in startup, because a signal without a handler ends the
+     * process immediately.
+     */
     private void listenToSignals() {
         Signals.on("HUP", sighupHandler);
         stopOn("TERM", SIGTERM);
@@ -265,7 +277,10 @@ final class ServerCommand {
         });
     }
 
-    /** The first signal stops the server normally, the second ends the process immediately. */
+    /**
+     * Installs a handler with which the first signal starts a graceful shutdown, and the second halts the process
+     * immediately.
+     */
     private void stopOn(String name, int number) {
         AtomicBoolean second = new AtomicBoolean();
         Signals.on(name, () -> {
@@ -312,7 +327,7 @@ final class ServerCommand {
         private @Nullable Runnable action;
         private boolean waiting;
 
-        /** Called when the signal arrives. */
+        /** Runs the action when the signal arrives, or remembers the signal if no action is set yet. */
         @Override
         public void run() {
             Runnable known;

@@ -3,11 +3,11 @@ package io.blockdb.server;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The exit codes of the process. They match those of the command line, and never change. */
+/** The exit codes of the server process. They match those of {@code blockdb-cli}, and never change. */
 final class ServerExitCode {
     /** Success: the output was printed, or the server was stopped normally. */
     static final int DONE = 0;
-    /** Wrong usage or settings; nothing was started. */
+    /** Invalid arguments or settings; nothing was started. */
     static final int USAGE = 2;
     /**
      * Failure: an I/O error, corruption, a database in use, an unavailable address, or a failed final backup upload.
@@ -16,7 +16,7 @@ final class ServerExitCode {
 
     private ServerExitCode() {}
 
-    /** The descriptions for the help text. */
+    /** Returns the description of each exit code, for the help text. */
     static Map<String, String> descriptions() {
         Map<String, String> list = new LinkedHashMap<>();
         list.put("0", "success, or graceful shutdown");

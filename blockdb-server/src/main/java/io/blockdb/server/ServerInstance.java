@@ -58,10 +58,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node with its HTTP and gRPC interfaces, and everything else that belongs to one ledger. A server replaces all of it
- * when it joins a cluster.
+ * A node with its HTTP and gRPC interfaces, and all other components that are tied to its database. A server replaces
+ * the whole instance when it joins a cluster.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
+ *
+ * @param gate authenticates the callers
+ * @param shown the TLS certificates that the server currently presents; holds null if TLS is off
  */
 record ServerInstance(
         ServerConfig config,
@@ -80,7 +83,10 @@ record ServerInstance(
         Warnings warnings,
         AtomicReference<@Nullable Certificates> shown)
         implements AutoCloseable {
-    /** Listens for HTTP, and returns while the database is still being opened. */
+    /**
+     * Creates and starts all components. Returns once the HTTP port is listening, while the database is still being
+     * opened.
+     */
     static ServerInstance start(ServerConfig config, @Nullable Certificates certificates, Environment environment)
             throws IOException {
         LedgerIdCheck.require(config);
@@ -140,7 +146,7 @@ record ServerInstance(
                 if (shards != null) {
                     warnings.derive("table_policy", shards::definitionWarning);
                 }
-                var unused = node.opened().thenRun(() -> warnOfIgnoredRights(node, authenticator, warnings));
+                var unused = node.opened().thenRun(() -> warnOfIgnoredPermissions(node, authenticator, warnings));
                 new AdminRecovery(node, config.get(DatabaseSettings.DATA_DIR), authenticator.trail())
                         .start(duties.ofServer());
             }
@@ -205,7 +211,7 @@ record ServerInstance(
         }
     }
 
-    /** A member of a cluster, or a node that is alone: then Raft is not even loaded. */
+    /** Starts the node as a cluster member, or as a standalone node, which does not even load Raft. */
     private static Node startNode(ServerConfig config, Options options, FirstStartCheck firstStart) throws IOException {
         if (config.clustered()) {
             firstStart.checkMember(options);
@@ -229,8 +235,11 @@ record ServerInstance(
                 config.get(AuthSettings.ENABLED));
     }
 
-    /** The first admin is usually older than the cluster. */
-    private static void warnOfIgnoredRights(Node node, CallerAuthenticator authenticator, Warnings warnings) {
+    /**
+     * Raises a warning if the cluster has an admin while authentication is off on this member. Checking once, when the
+     * database opens, is usually enough, because the first admin tends to be created before the cluster.
+     */
+    private static void warnOfIgnoredPermissions(Node node, CallerAuthenticator authenticator, Warnings warnings) {
         try {
             if (!authenticator.enabled() && node.principals().list().stream().anyMatch(Principal::isAdmin)) {
                 warnings.derive(
@@ -293,13 +302,13 @@ record ServerInstance(
                         (double) time.apply(file).getEpochSecond()));
     }
 
-    /** Uses other certificates for new connections. */
+    /** Switches to new TLS certificates for new connections. */
     void replaceCertificates(Certificates certificates) {
         http.replaceCertificates(certificates);
         shown.set(certificates);
     }
 
-    /** Ends the streams of watchers, stops accepting requests, finishes those in progress, and closes the database. */
+    /** Ends the change streams, stops accepting requests, finishes those in progress, and closes the database. */
     @Override
     public void close() throws IOException {
         try (metrics;

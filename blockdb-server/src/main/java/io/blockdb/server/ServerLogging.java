@@ -35,9 +35,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /**
- * The log of the process. Only the settings configure it; Logback's own configuration files are not used.
+ * Configures the process's logging from the server's settings alone. Logback's own configuration files are not used.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class ServerLogging {
     private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(ServerLogging.class);
@@ -46,36 +46,48 @@ final class ServerLogging {
 
     private static final String PREFIX = "%d{" + TIME + ", UTC} %-5level [%thread] %logger{36} - ";
 
-    /** Messages may contain client input. It must not look like a separate log line or control a terminal. */
+    /**
+     * The layout of a text log line. It replaces line breaks and control characters, so that client input in a message
+     * can neither forge a log line nor control a terminal.
+     */
     private static final String PATTERN = PREFIX + "%replace(%replace(%msg){'\\r?\\n', ' | '}){'\\p{Cntrl}', '?'}%n%ex";
 
-    /** Libraries whose info messages interest nobody else. */
-    private static final List<String> TALKATIVE =
+    /**
+     * The loggers of libraries whose info messages are of no use to an operator. By default, they log only warnings and
+     * errors.
+     */
+    private static final List<String> VERBOSE_LOGGERS =
             List.of("org.eclipse.jetty", "io.javalin", "net.openhft", "org.apache.ratis", "software.amazon.awssdk");
 
     /**
-     * What Ratis repeats about absent members, names without an address and short pauses. BlockDB itself reports each
-     * absence once.
+     * The loggers that by default log only errors, because they repeat their warnings: Ratis about absent members,
+     * unresolved names and short JVM pauses. BlockDB itself reports each absent member once.
      */
-    private static final List<String> REPETITIVE = List.of(
+    private static final List<String> REPETITIVE_LOGGERS = List.of(
             "org.apache.ratis.grpc.server",
             "org.apache.ratis.thirdparty.io.grpc.internal.ManagedChannelImpl",
             "org.apache.ratis.server.RaftServer$Division",
             "org.apache.ratis.util.JvmPauseMonitor",
-            // It would name each odd line of the profiles before each request.
+            // The AWS SDK would warn of each malformed line in its profile files before every request.
             "software.amazon.awssdk.profiles");
 
-    /** Libraries that log headers and bodies below info, including tokens and passwords. */
-    private static final List<String> SEE_SECRETS =
+    /**
+     * The loggers of libraries that log headers and bodies, including tokens and passwords, at levels below info. They
+     * are never set to those levels.
+     */
+    private static final List<String> SECRET_LOGGERS =
             List.of("org.eclipse.jetty", "io.javalin", "software.amazon.awssdk");
 
     private static final Duration SIZE_CHECKED_EVERY = Duration.buildBySeconds(1);
 
     private final LoggerContext context;
-    /** Whether the security log has a file of its own. If so, it is written regardless of the log level. */
-    private final boolean auditsApart;
+    /** Whether the security log has its own file. If so, it is written regardless of the root log level. */
+    private final boolean hasAuditFile;
 
-    /** Ratis logs an error if a message of the leader arrives while this member stops, which is no failure. */
+    /**
+     * Drops the error that Ratis logs if a message from the leader arrives while this member is stopping, which is not
+     * a failure.
+     */
     private static final class ClosingMemberFilter extends Filter<ILoggingEvent> {
         @Override
         public FilterReply decide(ILoggingEvent event) {
@@ -87,21 +99,22 @@ final class ServerLogging {
         }
     }
 
-    private ServerLogging(LoggerContext context, boolean auditsApart) {
+    private ServerLogging(LoggerContext context, boolean hasAuditFile) {
         this.context = context;
-        this.auditsApart = auditsApart;
+        this.hasAuditFile = hasAuditFile;
     }
 
     /**
-     * Configures the log.
+     * Configures the server's log and the security log.
      *
-     * @param auditFile file for the security log of refused requests; null: the log
+     * @param auditFile the file for the security log; null to write it to the server's log
      * @throws IOException if a file cannot be written
      */
     static ServerLogging start(ServerConfig config, @Nullable Path auditFile) throws IOException {
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
         context.reset();
-        // The reset has set the level to debug, and other threads may log before the levels are set.
+        // reset() has set the root level to debug. Raise it now, because other threads may log before the configured
+        // levels are applied.
         context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).setLevel(Level.WARN);
         SLF4JBridgeHandler.removeHandlersForRootLogger();
         SLF4JBridgeHandler.install();
@@ -199,18 +212,19 @@ final class ServerLogging {
                 .reduce("", (first, last) -> last);
     }
 
-    /** Sets the levels of all loggers. */
+    /** Applies the configured levels to all loggers, replacing the previous ones. */
     void levels(LogLevels levels) {
         Map<String, Level> own = new HashMap<>();
         Level quiet = level(levels.root()).isGreaterOrEqual(Level.WARN) ? level(levels.root()) : Level.WARN;
-        TALKATIVE.forEach(name -> own.put(name, quiet));
+        VERBOSE_LOGGERS.forEach(name -> own.put(name, quiet));
         Level silent = quiet == Level.OFF ? Level.OFF : Level.ERROR;
-        REPETITIVE.forEach(name -> own.put(name, silent));
-        if (auditsApart) {
+        REPETITIVE_LOGGERS.forEach(name -> own.put(name, silent));
+        if (hasAuditFile) {
             own.put(SecurityLog.LOGGER, Level.INFO);
             own.put(SecurityLog.READS_LOGGER, Level.INFO);
         }
-        // A library that logs secrets must not inherit a low level even for a moment, so the root comes last.
+        // Set the root level only after these, so that a library that logs secrets never inherits a low level, even
+        // briefly.
         own.forEach((name, level) -> context.getLogger(name).setLevel(level));
         Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
         for (Logger logger : context.getLoggerList()) {
@@ -220,27 +234,27 @@ final class ServerLogging {
         }
         root.setLevel(level(levels.root()));
         for (Map.Entry<String, LogLevels.Level> named : levels.named().entrySet()) {
-            Level asked = level(named.getValue());
-            if (seesSecrets(named.getKey()) && !asked.isGreaterOrEqual(Level.INFO)) {
+            Level requested = level(named.getValue());
+            if (logsSecrets(named.getKey()) && !requested.isGreaterOrEqual(Level.INFO)) {
                 context.getLogger(named.getKey()).setLevel(Level.INFO);
                 LOG.warn(
                         "{} stays at info: at lower levels it logs what clients send, including tokens and passwords",
                         named.getKey());
             } else if (!named.getKey().equals(SecurityLog.READS_LOGGER)) {
-                context.getLogger(named.getKey()).setLevel(asked);
+                context.getLogger(named.getKey()).setLevel(requested);
             }
         }
     }
 
-    private static boolean seesSecrets(String logger) {
-        return SEE_SECRETS.stream().anyMatch(name -> logger.equals(name) || logger.startsWith(name + "."));
+    private static boolean logsSecrets(String logger) {
+        return SECRET_LOGGERS.stream().anyMatch(name -> logger.equals(name) || logger.startsWith(name + "."));
     }
 
     private static Level level(LogLevels.Level level) {
         return Level.toLevel(level.name().toUpperCase(Locale.ROOT));
     }
 
-    /** Writes what is buffered, and closes the files. */
+    /** Flushes and closes the log files. */
     void stop() {
         context.stop();
     }

@@ -4,26 +4,26 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 
 /**
- * Handles signals of the operating system. The JDK's only way to do this is {@code sun.misc.Signal}. It is supported,
- * but causes a compiler warning that cannot be turned off by itself, so it is called by reflection.
+ * Installs handlers for operating system signals. The JDK's only API for this is {@code sun.misc.Signal}. That class is
+ * supported, but causes a compiler warning that cannot be suppressed individually, so it is called by reflection.
  */
 final class Signals {
     private Signals() {}
 
     /**
-     * Runs an action each time a signal arrives, in a thread of its own.
+     * Runs an action on a new thread each time a signal arrives.
      *
-     * @param name the signal, such as {@code TERM}
-     * @return false if this system does not support the signal
+     * @param name the signal's name without {@code SIG}, such as {@code TERM}
+     * @return false if the handler cannot be installed on this system
      */
-    static boolean on(String name, Runnable then) {
+    static boolean on(String name, Runnable action) {
         try {
             Class<?> signal = Class.forName("sun.misc.Signal");
             Class<?> handler = Class.forName("sun.misc.SignalHandler");
             Object proxy = Proxy.newProxyInstance(
                     Signals.class.getClassLoader(), new Class<?>[] {handler}, (self, method, arguments) -> {
                         if (method.getName().equals("handle")) {
-                            then.run();
+                            action.run();
                             return null;
                         }
                         return method.getName().equals("equals")
@@ -34,7 +34,7 @@ final class Signals {
             handle.invoke(null, signal.getConstructor(String.class).newInstance(name), proxy);
             return true;
         } catch (ReflectiveOperationException e) {
-            return false; // the system does not have this signal, or the JVM uses it itself (-Xrs)
+            return false; // The system lacks this signal, or the JVM reserves it (-Xrs).
         }
     }
 }

@@ -7,10 +7,10 @@ import ch.qos.logback.classic.spi.ConfiguratorRank;
 import ch.qos.logback.classic.util.DefaultJoranConfigurator;
 
 /**
- * Keeps Logback silent unless the program configures it. A program with all jars of the distribution on its class path
- * gets Logback, whose default would write into that program's standard output.
+ * Keeps Logback silent unless the program configures it. A program with all of the distribution's jars on its class
+ * path gets Logback, whose default configuration would write to that program's standard output.
  *
- * <p>Threading: Logback calls it once.
+ * <p>Threading: Logback calls this class once.
  */
 @ConfiguratorRank(ConfiguratorRank.FALLBACK)
 public final class SilentLogConfigurator extends DefaultJoranConfigurator {
@@ -19,7 +19,8 @@ public final class SilentLogConfigurator extends DefaultJoranConfigurator {
         super.configure(context); // Reads logback.xml, if there is one.
         if (context.getLoggerList().stream()
                 .noneMatch(logger -> logger.iteratorForAppenders().hasNext())) {
-            // At the default level, the libraries would build debug messages that nobody gets.
+            // Without an appender, the default level (debug) would make libraries build messages that are never
+            // written.
             context.getLogger(Logger.ROOT_LOGGER_NAME).setLevel(Level.INFO);
         }
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;

@@ -16,8 +16,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Runs a single server and then a cluster in the working directory, so that {@code blockdb-cds} learns which classes
- * they load. The servers listen on free ports of the loopback, and end by themselves.
+ * The training run from which {@code blockdb-cds} builds the server's class data sharing (CDS) archive. It runs a
+ * standalone server and then a cluster in the working directory, so that the JVM records the classes that they load.
+ * The servers listen on free loopback ports, and stop by themselves.
  */
 final class StartTraining {
     private static final long CLUSTER_MINUTES = 3;
@@ -25,23 +26,27 @@ final class StartTraining {
     private StartTraining() {}
 
     /**
-     * Serves a new database, then the same one again, then a cluster, and ends the process.
+     * Runs a server on a new database, then again on the same database, then runs a cluster, and exits the process.
      *
-     * @param args the folder that {@code blockdb-cli init} has prepared for the cluster, and the number of its puts
+     * @param args the directory that {@code blockdb-cli init} has prepared for the cluster, and the number of puts to
+     *     send to the cluster
      */
     public static void main(String[] args) throws IOException, InterruptedException {
         Path settings = Files.writeString(Path.of("training.toml"), "[server]\nhost = \"127.0.0.1\"\nport = 0\n");
         int code = ServerExitCode.DONE;
         for (int start = 0; start < 2 && code == ServerExitCode.DONE; start++) {
             ServerCommand command = new ServerCommand(System.out, System.err, Map.of());
-            command.stopAfter(StartTraining::ask);
+            command.stopAfter(StartTraining::sendSampleRequests);
             code = command.run("--config", settings.toString(), "--data-dir", "training");
         }
         trainCluster(Path.of(args[0]), Integer.parseInt(args[1]));
         System.exit(code);
     }
 
-    /** A failure is only reported, because an archive of what has run so far is better than none. */
+    /**
+     * Runs the cluster workload with a timeout. A failure causes only a warning, because an archive of the classes
+     * loaded so far is better than none.
+     */
     private static void trainCluster(Path folder, int puts) throws InterruptedException {
         FutureTask<Void> training = new FutureTask<>(() -> {
             new ClusterTraining(folder).run(puts);
@@ -57,18 +62,21 @@ final class StartTraining {
         }
     }
 
-    /** The script passes on the lines that begin with its name. */
+    /**
+     * Prints a warning that the cluster's training did not finish. The {@code blockdb-cds} script shows the user the
+     * lines that begin with its name.
+     */
     private static void warn(String outcome) {
         System.err.println("blockdb-cds: the training of a cluster " + outcome
                 + ". Members start more slowly with this archive. To try again, delete it and run blockdb-cds");
     }
 
-    /** The address at which the servers listen, also if the JVM prefers IPv6. */
+    /** Returns the IPv4 loopback address, on which the training servers listen even if the JVM prefers IPv6. */
     static InetAddress loopback() throws IOException {
         return InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
     }
 
-    private static void ask(int port) {
+    private static void sendSampleRequests(int port) {
         send(port, "GET /health/ready", "");
         send(port, "POST /api/v1/put", "{\"key\":\"key\",\"value\":\"value\"}");
         send(port, "GET /api/v1/get/key", "");

@@ -6,12 +6,15 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The progress and cluster lines that a server prints while it starts.
+ * Produces the lines about progress and cluster membership that a server prints while it starts.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 final class StartupReport {
-    /** Members normally wait for each other at startup, so only a longer wait suggests outdated addresses. */
+    /**
+     * How long a reason for waiting must persist before advice on changed member addresses is added. Members normally
+     * wait for each other at startup, so only a longer wait suggests outdated addresses.
+     */
     private static final Duration ADVISE_AFTER = Duration.ofMinutes(1);
 
     private final Consumer<String> output;
@@ -24,7 +27,8 @@ final class StartupReport {
     }
 
     /**
-     * Prints a reason for waiting when it changes, and again with the advice on addresses if it persists.
+     * Prints the reason why the server is not serving yet whenever it changes. If it persists, prints it again with
+     * advice on changed addresses.
      *
      * @param elapsed the time since the previous call
      */
@@ -40,7 +44,8 @@ final class StartupReport {
     }
 
     /**
-     * A new cluster serves as soon as a majority has joined, so this also names the configured peers that are missing.
+     * Returns the description of this node, the leader and the members. It also names configured peers that have not
+     * joined, because a new cluster serves as soon as a majority has.
      */
     static String membership(String nodeId, String leader, List<String> members, List<String> peers) {
         List<String> missing =

@@ -14,17 +14,17 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 
 /**
- * A connection of {@link ClusterTraining} to a member, with TLS and a token. It speaks just enough HTTP/1.1 or gRPC for
- * one call at a time. The classes of a real client would end up in the server's archive, and Java 25 loads all of an
- * archive.
+ * A minimal client connection from {@link ClusterTraining} to a member, with TLS and a bearer token. It speaks just
+ * enough HTTP/1.1 or gRPC for one call at a time. A real client's classes would end up in the server's class data
+ * sharing archive, and Java 25 loads every class in an archive.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 final class TrainingConnection implements Closeable {
     private static final int TIMEOUT_MILLIS = 30_000;
     private static final String CONTENT_LENGTH = "content-length:";
 
-    // The frames and flags of HTTP/2
+    // HTTP/2 frame types and flags.
     private static final int DATA = 0;
     private static final int HEADERS = 1;
     private static final int RST_STREAM = 3;
@@ -40,12 +40,13 @@ final class TrainingConnection implements Closeable {
     private final ByteArrayOutputStream pending = new ByteArrayOutputStream();
     private final String authorization;
 
-    /** The streams of a client have the odd numbers. */
+    /** The id of the next HTTP/2 stream. Streams that a client opens have odd ids. */
     private int nextStream = 1;
 
     /**
-     * Connects to a port of the loopback. The protocol is {@code http/1.1} for {@link #http}, or {@code h2} for
-     * {@link #grpc}.
+     * Connects to a loopback port.
+     *
+     * @param protocol the ALPN protocol: {@code http/1.1} for {@link #http}, or {@code h2} for {@link #grpc}
      */
     TrainingConnection(SSLContext tls, int port, String protocol, String token) throws IOException {
         authorization = "Bearer " + token;
@@ -58,7 +59,10 @@ final class TrainingConnection implements Closeable {
         in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
     }
 
-    /** Sends a request, such as {@code GET /health}, whose answer has a known length. Returns whether it succeeded. */
+    /**
+     * Sends an HTTP/1.1 request, such as {@code GET /health}, and returns whether the status was 2xx. The response must
+     * not be chunked.
+     */
     boolean http(String request, String json) throws IOException {
         write(request + " HTTP/1.1\r\nHost: localhost\r\nAuthorization: " + authorization
                 + "\r\nContent-Type: application/json\r\nContent-Length: " + json.length() + "\r\n\r\n" + json);
@@ -84,13 +88,18 @@ final class TrainingConnection implements Closeable {
     }
 
     /**
-     * Calls a method of BlockDB's service. Returns whether it succeeded, because only then does a message come back.
+     * Calls a method of BlockDB's gRPC service, and returns whether it succeeded. Success is inferred from receiving a
+     * response message.
      */
     boolean grpc(String method, byte[] message) throws IOException {
         if (nextStream == 1) {
             write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
             frame(SETTINGS, 0, 0, new byte[0]);
-            frame(WINDOW_UPDATE, 0, 0, ByteBuffer.allocate(4).putInt(1 << 30).array()); // for all answers
+            frame(
+                    WINDOW_UPDATE,
+                    0,
+                    0,
+                    ByteBuffer.allocate(4).putInt(1 << 30).array()); // One flow-control window for all responses.
         }
         int stream = nextStream;
         nextStream += 2;
@@ -107,10 +116,10 @@ final class TrainingConnection implements Closeable {
         data.put((byte) 0).putInt(message.length).put(message);
         frame(DATA, END_STREAM, stream, data.array());
         flush();
-        return readAnswer(stream);
+        return readResponse(stream);
     }
 
-    private boolean readAnswer(int stream) throws IOException {
+    private boolean readResponse(int stream) throws IOException {
         boolean hasMessage = false;
         while (true) {
             int lengthAndType = in.readInt();
@@ -129,7 +138,7 @@ final class TrainingConnection implements Closeable {
         }
     }
 
-    /** A literal of HPACK. Name and value are shorter than 127 characters. */
+    /** Encodes a header as an HPACK literal. The name and the value must each be shorter than 127 characters. */
     private static String header(String name, String value) {
         return "\0" + (char) name.length() + name + (char) value.length() + value;
     }

@@ -24,62 +24,82 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges the activity of one or more ledgers by time. At the same time, the lower shard comes first.
+ * Reads pages of the activity log, by a k-way merge of the entries of one or more ledgers, newest first. Of entries
+ * with equal timestamps, the one in the lower shard comes first.
  *
- * @param first the first ledger, which knows the names of the authors
- * @param present the moment that is asked
- * @param ledgers the way to all ledgers
+ * @param first the ledger of shard 0, which stores the principals and so the authors' names
+ * @param present the snapshot that is queried. A period never ends later unless the request names a cut
+ * @param ledgers reads the pages of all ledgers
  */
 public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
     private static final int SHARE_MIN = 8;
 
-    /** How many entries are read for a short page that has met bookkeeping. */
+    /**
+     * The number of entries to read in a second attempt, when hiding {@link Bookkeeping} entries has shortened a page
+     * whose limit is below this number.
+     */
     private static final int CANDIDATES_MIN = 250;
 
-    /** The ledgers of a database, at the moment that is asked. */
+    /** The queried snapshot of a database, with access to the activity log of each of its ledgers. */
     public interface Ledgers extends StoreSnapshot {
-        /** The cut of a past moment. A time before the first block gives that block, which has no entry of a client. */
+        /**
+         * Returns the block height of each ledger at a past point in time. A time before the first block maps to that
+         * block, which contains no client entry.
+         */
         Cut cutOf(ReadPoint at) throws IOException;
 
         /**
-         * Reads a page of each ledger.
+         * Reads one page of activity from each ledger, and returns the pages in shard order.
          *
-         * @param remaining for each ledger, the number of entries that are not read yet
-         * @param warnings takes those of entries that the filters leave out, in any thread
+         * @param from the blocks after which the period begins
+         * @param to the last blocks of the period
+         * @param remaining for each ledger, the number of entries in the period that earlier pages have not covered;
+         *     {@link Long#MAX_VALUE} for the first page
+         * @param warnings receives warnings about entries that the filters omit; may be called on any thread
          */
         List<Part> pages(Cut from, Cut to, ActivityQuery query, List<Long> remaining, Consumer<String> warnings)
                 throws IOException;
     }
 
     /**
-     * The page of one ledger. Members send this record to each other.
+     * One ledger's page of activity, before the merge. Cluster members send this record to each other.
      *
-     * @param start the first sequence of the period
-     * @param page its entries
+     * @param start the first sequence of the period in that ledger
+     * @param page the ledger's matching entries, newest first
      */
     public record Part(long start, ActivityPage page) {}
 
     private record Position(Cut from, Cut to, List<Long> remaining) {}
 
-    /** As {@link StoreSnapshot#activity}. */
-    public ActivityResult read(ActivityRequest request, Predicate<String> named) throws IOException {
+    /**
+     * Returns one page of the activity log, newest entry first. This implements {@link StoreSnapshot#activity}.
+     *
+     * @param nameVisible tests whether the caller may see the name of an author's principal
+     */
+    public ActivityResult read(ActivityRequest request, Predicate<String> nameVisible) throws IOException {
         int limit = request.query().limit();
-        ActivityResult result = read(request, named, limit);
+        ActivityResult result = read(request, nameVisible, limit);
         boolean isShort = result.hidden() > 0 && result.cursor() != null && limit < CANDIDATES_MIN;
-        return isShort ? read(request, named, CANDIDATES_MIN) : result;
+        return isShort ? read(request, nameVisible, CANDIDATES_MIN) : result;
     }
 
-    /** @param candidates how many entries to read, including those that are left out */
-    private ActivityResult read(ActivityRequest request, Predicate<String> named, int candidates) throws IOException {
+    /**
+     * Reads one page from each ledger, and merges those pages.
+     *
+     * @param candidates the number of entries to aim for across all ledgers, including bookkeeping entries that will be
+     *     hidden
+     */
+    private ActivityResult read(ActivityRequest request, Predicate<String> nameVisible, int candidates)
+            throws IOException {
         ActivityQuery query = request.query();
-        String owner = LocalStore.ledgerOf(first.database());
-        Position at = request.cursor() == null ? begin(request) : within(request, parse(request.cursor(), owner));
+        String ledgerId = LocalStore.ledgerOf(first.database());
+        Position at = request.cursor() == null ? begin(request) : within(request, parse(request.cursor(), ledgerId));
         AuthorSearch author =
-                AuthorSearch.resolve(query.authors(), () -> first.principals().list(), named);
-        ActivityQuery share = query.by(author.authors())
+                AuthorSearch.resolve(query.authors(), () -> first.principals().list(), nameVisible);
+        ActivityQuery perLedgerQuery = query.by(author.authors())
                 .limit(Math.min(candidates, SHARE_MIN + 2 * candidates / at.remaining.size()));
-        Set<String> leftOut = new ConcurrentSkipListSet<>();
-        List<Source> sources = ledgers.pages(at.from, at.to, share, at.remaining, leftOut::add).stream()
+        Set<String> filterWarnings = new ConcurrentSkipListSet<>();
+        List<Source> sources = ledgers.pages(at.from, at.to, perLedgerQuery, at.remaining, filterWarnings::add).stream()
                 .map(Source::new)
                 .toList();
         Bookkeeping bookkeeping = new Bookkeeping(ledgers);
@@ -90,16 +110,19 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
         return new ActivityResult(
                 page,
                 AuthorNames.of(
-                        page.rows().stream().map(ActivityPage.Row::change).toList(), first, named),
-                page.remaining() == 0 ? null : owner + "_" + at.from + "_" + at.to + "_" + remaining,
+                        page.rows().stream().map(ActivityPage.Row::change).toList(), first, nameVisible),
+                page.remaining() == 0 ? null : ledgerId + "_" + at.from + "_" + at.to + "_" + remaining,
                 new SearchNotes(author.authors(), SearchSummary.of(query, author), author.warnings())
-                        .with(List.copyOf(leftOut))
+                        .with(List.copyOf(filterWarnings))
                         .with(unknownField(query, at.to))
                         .with(futureStart(request.from())),
                 bookkeeping.hidden());
     }
 
-    /** The end of today is a usual start. A later one is rather a mistyped year. */
+    /**
+     * Returns a warning if the period begins more than a day in the future, which suggests a mistyped year. One day is
+     * tolerated because today's date stands for the end of today.
+     */
     private List<String> futureStart(@Nullable ReadPoint from) {
         Long time = from == null ? null : from.micros();
         return time != null && time > present.time() + TimeUnit.DAYS.toMicros(1)
@@ -137,14 +160,15 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
         return checked(from, to, Collections.nCopies(to.heights().size(), Long.MAX_VALUE));
     }
 
-    /** Keeps a cursor inside the period of the request, because a user may have edited it. */
+    /** Restricts a cursor's position to the request's period, because a user may have edited the cursor. */
     private Position within(ActivityRequest request, Position cursor) throws IOException {
         if (!request.to().isPresent() && isLater(cursor.to, cutOf(request.to()))) {
             throw new IllegalArgumentException(
                     "this cursor is of a period that ends later: start again without a cursor");
         }
         Cut start = request.from() == null ? cursor.from : cutOf(request.from());
-        // A start such as "an hour ago" moves from page to page, so an earlier one is no reason to refuse the cursor.
+        // A relative start such as "an hour ago" advances from page to page. So a cursor with an earlier start is
+        // narrowed instead of rejected.
         return isLater(start, cursor.from) ? beginningAt(start, cursor) : cursor;
     }
 
@@ -164,13 +188,15 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
                         .toList());
     }
 
-    /** Reads no entry, and so only tells where the period starts in each ledger. */
+    /**
+     * Returns an empty page for each ledger, to find the sequence at which the period starts there. No entry is read.
+     */
     private List<Part> emptyPages(Cut from, Cut to) throws IOException {
         return ledgers.pages(
                 from, to, ActivityQuery.all(), Collections.nCopies(to.heights().size(), 0L), warning -> {});
     }
 
-    /** Whether a cut is later than another one in any ledger. */
+    /** Returns whether {@code one} has a greater height than {@code other} in at least one ledger. */
     private static boolean isLater(Cut one, Cut other) {
         return IntStream.range(0, one.heights().size()).anyMatch(shard -> one.height(shard) > other.height(shard));
     }
@@ -181,14 +207,14 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
                 : ledgers.cutOf(at);
     }
 
-    private Position parse(String cursor, String owner) {
+    private Position parse(String cursor, String ledgerId) {
         String[] parts = cursor.split("_", -1);
         List<Cut> numbers = Stream.of(parts)
                 .skip(1)
                 .flatMap(part -> Stream.ofNullable(
                         Cut.parse(part, present.cut().heights().size())))
                 .toList();
-        if (parts.length != 4 || numbers.size() != 3 || !parts[0].equals(owner)) {
+        if (parts.length != 4 || numbers.size() != 3 || !parts[0].equals(ledgerId)) {
             throw new IllegalArgumentException(
                     "this cursor was not issued for the activity of this database: start again without a cursor");
         }
@@ -207,7 +233,12 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
                 "the period ends before it begins: 'from' must be the earlier point in time");
     }
 
-    /** Stops where the next row might be one that a ledger has yet to read. */
+    /**
+     * Merges the ledgers' pages, newest row first. Stops at the row or byte limit, or when the next row might be one
+     * that a ledger has not scanned yet.
+     *
+     * @param bookkeeping hides and counts bookkeeping entries; null to keep them
+     */
     private static ActivityPage merge(List<Source> sources, int limit, @Nullable Bookkeeping bookkeeping)
             throws IOException {
         List<ActivityPage.Row> rows = new ArrayList<>();
@@ -239,7 +270,7 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
                 .orElseThrow();
     }
 
-    /** The page of a ledger, and those of its rows that are not merged yet. */
+    /** One input of the merge: a ledger's page, and the rows of that page that have not been merged yet. */
     private record Source(long start, ActivityPage page, Deque<ActivityPage.Row> rows) {
         Source(Part part) {
             this(part.start, part.page, new ArrayDeque<>(part.page.rows()));
@@ -249,7 +280,10 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
             return rows.isEmpty() ? page.remaining() : rows.element().sequence() + 1 - start;
         }
 
-        /** The latest time that its next row can have; -1 if there is none. */
+        /**
+         * Returns an upper bound for the timestamp of this ledger's next row, in microseconds since the Unix epoch; -1
+         * if the ledger has no more entries in the period.
+         */
         long time() {
             return !rows.isEmpty() ? rows.element().event().timestamp() : page.remaining() > 0 ? page.reached() : -1;
         }

@@ -4,13 +4,15 @@ import io.blockdb.db.ActivityQuery;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks for a page of activity. Any time may be an end of its period, also one before the first block or in the future.
+ * A request for one page of the activity log. Both ends of the period may be any time, even one before the first block
+ * or in the future.
  *
- * @param from the period begins after this moment; null for all entries
- * @param to it ends with this one. The present means the {@link StoreSnapshot} that is asked
- * @param query which entries. An author may also be the name of a principal
- * @param cursor that of the page before, or null. It works on any member at any later time, and never leaves the period
- * @param hideBookkeeping whether to leave out {@link Bookkeeping}
+ * @param from the start of the period, exclusive; null to start at the first entry
+ * @param to the end of the period, inclusive. {@link ReadPoint#NOW} means the {@link StoreSnapshot} that is queried
+ * @param query selects the entries. An author in the query may also be a principal's name
+ * @param cursor the cursor returned with the previous page; null for the first page. A cursor is valid on any member at
+ *     any later time, and never reads outside the period
+ * @param hideBookkeeping whether to omit the internal entries of connectors and relays; see {@link Bookkeeping}
  */
 public record ActivityRequest(
         @Nullable ReadPoint from,
@@ -19,7 +21,7 @@ public record ActivityRequest(
         @Nullable String cursor,
         boolean hideBookkeeping) {
 
-    /** A request that leaves nothing out. */
+    /** Creates a request that includes bookkeeping entries. */
     public ActivityRequest(@Nullable ReadPoint from, ReadPoint to, ActivityQuery query, @Nullable String cursor) {
         this(from, to, query, cursor, false);
     }

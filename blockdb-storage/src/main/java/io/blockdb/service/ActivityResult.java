@@ -6,13 +6,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page of the activity in all ledgers. Nothing proves that it is complete.
+ * One page of the activity log, merged from all ledgers. It comes without a completeness proof.
  *
- * @param page the entries
- * @param names as in {@link DiffResult#names}
- * @param cursor where the next page begins; null if this is the last one
- * @param notes what was searched, and what could not be
- * @param hidden how many entries of {@link Bookkeeping} the page has left out
+ * @param page the entries, newest first
+ * @param names maps each author string, as stored in the ledger, to its principal's name, if the caller may see that
+ *     name
+ * @param cursor the cursor for the next page; null if this is the last page
+ * @param notes a description of the search, and warnings about what could not be searched
+ * @param hidden the number of {@link Bookkeeping} entries omitted from this page
  */
 public record ActivityResult(
         ActivityPage page,
@@ -20,7 +21,7 @@ public record ActivityResult(
         @Nullable String cursor,
         SearchNotes notes,
         long hidden) {
-    /** The page as programs get it. */
+    /** Converts this page to the result type of the public API. */
     public Activity toActivity() {
         return new Activity(
                 page.rows().stream().map(row -> row.toEntry(names)).toList(),

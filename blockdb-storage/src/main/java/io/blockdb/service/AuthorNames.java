@@ -9,12 +9,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Looks up those names of principals that a caller may see. */
+/** Resolves the authors of entries to the names of their principals, as far as the caller may see those names. */
 final class AuthorNames {
     private AuthorNames() {}
 
-    /** For each author of some changes, the name of its principal. */
-    static Map<String, String> of(List<RecordChange> changes, Replica replica, Predicate<String> named)
+    /**
+     * Returns a map from each author string in the changes to the name of its principal. Omits authors that have no
+     * principal or that fail {@code nameVisible}.
+     */
+    static Map<String, String> of(List<RecordChange> changes, Replica replica, Predicate<String> nameVisible)
             throws IOException {
         Set<String> ids = new HashSet<>();
         for (RecordChange change : changes) {
@@ -23,7 +26,7 @@ final class AuthorNames {
         }
         Map<String, String> names = new HashMap<>();
         for (String id : ids) {
-            String name = named.test(id) ? Entry.Author.of(id, replica).name() : null;
+            String name = nameVisible.test(id) ? Entry.Author.of(id, replica).name() : null;
             if (name != null) {
                 names.put(id, name);
             }

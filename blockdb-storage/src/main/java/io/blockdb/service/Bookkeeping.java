@@ -20,45 +20,53 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognises what a follower or a relay writes only to keep its own place, so that lists for people can leave it out.
- * Such an entry meets two conditions:
+ * Recognises the entries that a PostgreSQL connector or an outbox relay writes only to track its own progress, so that
+ * the activity log can hide them. Such a <i>bookkeeping</i> entry meets two conditions:
  *
  * <ul>
- *   <li>Its value ends with a <i>tag</i>: a checksum of the key, the replaced value and the new one. The writer tags
- *       nothing that people must see. A value that is edited, copied or put back has a wrong tag, also without
- *       authentication.
- *   <li>Its principal is the first that wrote the key {@value #SOURCE_KEY}. Anybody can compute a tag, but not choose a
- *       principal.
+ *   <li>Its value ends with a <i>tag</i>: a CRC-32C of the key, the replaced value and the new value. The writer tags
+ *       nothing that users need to see. A value that was edited, copied or reverted has a wrong tag, so this check
+ *       works even without authentication.
+ *   <li>Its principal is the one that first wrote the key {@value #SOURCE_KEY}. Anyone can compute a tag, but nobody
+ *       can choose the principal.
  * </ul>
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class Bookkeeping {
 
-    /** The key whose first writer owns the bookkeeping. */
+    /**
+     * The key that identifies the source database in a connector's position table or in the relay's table. Only the
+     * principal who first wrote this key can write hidden bookkeeping entries.
+     */
     public static final String SOURCE_KEY = "source";
 
-    /** Where the relay of an outbox keeps its markers. */
+    /** The table in which the outbox relay stores its deduplication markers and other progress records. */
     public static final TableName TABLE_OF_RELAY = TableName.of("blockdb_outbox");
 
-    private static final Pattern TABLE_OF_FOLLOWER = Pattern.compile("([a-z0-9_]+)_(?:position|transactions)");
+    private static final Pattern CONNECTOR_TABLE = Pattern.compile("([a-z0-9_]+)_(?:position|transactions)");
 
     private static final int TAG_BYTES = ending(0).length;
 
-    private final StoreSnapshot moment;
+    private final StoreSnapshot snapshot;
     private final Map<TableName, Optional<String>> owners = new HashMap<>();
     private long hidden;
 
-    /** @param moment may read all tables, because an auditor sees entries without their values */
-    Bookkeeping(StoreSnapshot moment) {
-        this.moment = moment;
+    /**
+     * Creates a filter for one page of the activity log.
+     *
+     * @param snapshot must be able to read all tables. Checking a tag needs the values, and an auditor's page has
+     *     entries without them
+     */
+    Bookkeeping(StoreSnapshot snapshot) {
+        this.snapshot = snapshot;
     }
 
     /**
-     * Appends the tag to a value, as the field {@code bookkeeping}.
+     * Returns a copy of a JSON value with the bookkeeping tag appended as the field {@code bookkeeping}.
      *
-     * @param replaced the key's present value; null if it has never had one
-     * @param json an object with at least one field
+     * @param replaced the key's current value; null if the key has never had one
+     * @param json a JSON object with at least one field
      */
     public static byte[] tag(byte[] key, byte @Nullable [] replaced, byte[] json) {
         return withTag(key, replaced, json, json.length - 1);
@@ -81,7 +89,7 @@ public final class Bookkeeping {
         return (",\"bookkeeping\":\"" + HexFormat.of().toHexDigits(checksum) + "\"}").getBytes(UTF_8);
     }
 
-    /** Counts an entry as hidden if it is bookkeeping. Returns whether the caller must leave it out. */
+    /** Returns whether a row is a bookkeeping entry, which the caller must then omit, and if so counts it as hidden. */
     boolean tryHide(ActivityPage.Row row) throws IOException {
         boolean hides = isBookkeeping(row);
         if (hides) {
@@ -90,7 +98,7 @@ public final class Bookkeeping {
         return hides;
     }
 
-    /** How many entries {@link #tryHide} has hidden. */
+    /** Returns the number of entries that {@link #tryHide} has hidden. */
     long hidden() {
         return hidden;
     }
@@ -120,17 +128,20 @@ public final class Bookkeeping {
     }
 
     private Optional<String> readOwner(TableName table) throws IOException {
-        Matcher follower = TABLE_OF_FOLLOWER.matcher(table.toString());
-        if (!follower.matches() && !table.equals(TABLE_OF_RELAY)) {
+        Matcher connector = CONNECTOR_TABLE.matcher(table.toString());
+        if (!connector.matches() && !table.equals(TABLE_OF_RELAY)) {
             return Optional.empty();
         }
-        TableName withSource = follower.matches() ? TableName.of(follower.group(1) + "_position") : table;
+        TableName withSource = connector.matches() ? TableName.of(connector.group(1) + "_position") : table;
         return revision(withSource, SOURCE_KEY.getBytes(UTF_8), 0)
                 .map(Entry::author)
                 .map(author -> Author.parse(author.id()).principal());
     }
 
-    /** Null for a value that is absent, erased, or too long for the bounded work of a page. */
+    /**
+     * Returns a value's bytes, reading them from the key's history if the row lacks them. Returns null if the value is
+     * absent or erased, or exceeds the length limit that bounds the work per page.
+     */
     private byte @Nullable [] bytes(ActivityPage.Row row, RecordChange.@Nullable Value value) throws IOException {
         if (value == null || value.length() > ActivityQuery.VALUE_BYTES_MAX) {
             return null;
@@ -143,6 +154,6 @@ public final class Bookkeeping {
     }
 
     private Optional<Entry> revision(TableName table, byte[] key, long from) throws IOException {
-        return moment.history(table, key, from, 1, 1).revisions().stream().findFirst();
+        return snapshot.history(table, key, from, 1, 1).revisions().stream().findFirst();
     }
 }

@@ -30,16 +30,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the breaks of a period: those of the ledgers, and those that {@link SourceRecords} know of a table's source.
+ * Finds the recording gaps ("breaks") in a period: the intervals in which changes or their authors may be missing. It
+ * combines the gaps of the ledgers themselves, such as restores, with those that PostgreSQL connectors and outbox
+ * relays record for their tables ({@link SourceRecords}).
  *
- * <p>Threading: one thread at a time. Calls block.
+ * <p>Threading: not thread-safe. Calls block.
  */
 public final class BreakReader {
-    /** A follower or relay that is further behind the end of the period has a break. */
+    /**
+     * The largest tolerated distance between the watermark of a connector or relay and the end of the period. A larger
+     * lag is reported as a recording gap.
+     */
     private static final long LAG_MICROS_MAX = TimeUnit.MINUTES.toMicros(5);
 
     private static final int TABLES_NAMED_MAX = 3;
-    private static final Pattern POSITIONS = Pattern.compile("[a-z0-9_]+_position");
+    private static final Pattern POSITION_TABLE = Pattern.compile("[a-z0-9_]+_position");
 
     private final BlockDb first;
     private final Ledgers ledgers;
@@ -49,24 +54,33 @@ public final class BreakReader {
     private final long start;
     private final long end;
 
-    /** Null until it is needed, because it asks every shard. */
+    /** The current snapshots of all ledgers. Null until first needed, because opening them contacts every shard. */
     private @Nullable List<StoreSnapshot> present;
 
-    /** The ledgers that a question is about. */
+    /** Access to the ledgers that are searched for recording gaps. */
     public interface Ledgers {
-        /** For each of them, its written and its waiting breaks. */
+        /**
+         * Returns the recording gaps of each ledger in shard order, including pending gaps that have not been appended
+         * to the ledger yet.
+         */
         List<List<Break>> breaks() throws IOException;
 
-        /** The time of the newest block of a cut. */
+        /**
+         * Returns the timestamp of the newest block in a cross-shard snapshot, in microseconds since the Unix epoch.
+         */
         long timeOf(Cut cut) throws IOException;
 
-        /** Moments that together have each record once. Empty if not all shards can be read. */
+        /**
+         * Returns snapshots at a point in time that together contain each record exactly once. The list is empty if not
+         * all shards can be read.
+         */
         List<StoreSnapshot> read(ReadPoint at) throws IOException;
 
         /**
-         * As {@link #read}, but early enough that each transaction committed by then has its entries of a table in the
-         * blocks up to {@code at}. A shard writes its part of a transaction after the commit, so a source's watermark
-         * can precede the entries that it covers.
+         * Returns snapshots from which to read a watermark that is valid for the ledger entries of {@code table} up to
+         * {@code at}. They may be older than those of {@link #read}, so that every transaction that they show as
+         * committed has written its entries of the table in blocks up to {@code at}. A participant shard writes its
+         * entries after the commit point, so a watermark can reach the ledger before the entries that it covers.
          */
         default List<StoreSnapshot> readWritten(TableName table, ReadPoint at) throws IOException {
             return read(at);
@@ -101,11 +115,11 @@ public final class BreakReader {
             if (shards.size() < shardCount(shards.get(0))) {
                 return List.of();
             }
-            List<StoreSnapshot> moments = new ArrayList<>();
+            List<StoreSnapshot> snapshots = new ArrayList<>();
             for (BlockDb db : shards) {
-                moments.add(new LocalStore(() -> db).moment(in(moments.size(), at)));
+                snapshots.add(new LocalStore(() -> db).moment(in(snapshots.size(), at)));
             }
-            return moments;
+            return snapshots;
         }
 
         private ReadPoint in(int shard, ReadPoint at) {
@@ -116,7 +130,12 @@ public final class BreakReader {
         }
     }
 
-    /** A reader of ledgers that are open in this process, in the order of their shards. */
+    /**
+     * Creates a reader for ledgers that are open in this process.
+     *
+     * @param shards the ledgers, in shard order
+     * @param from the start of the period; null if it has none
+     */
     public static BreakReader of(List<BlockDb> shards, @Nullable ReadPoint from, ReadPoint to) throws IOException {
         return new BreakReader(shards.get(0), new OpenLedgers(shards), from, to);
     }
@@ -126,7 +145,13 @@ public final class BreakReader {
         return layout == null ? 1 : layout.count();
     }
 
-    /** @param first the ledger that has the definitions of the tables */
+    /**
+     * Creates a reader for the period from {@code from} to {@code to}. A period that ends in the future is cut off at
+     * the present.
+     *
+     * @param first the ledger of shard 0, from which the table definitions are read
+     * @param from the start of the period; null if it has none
+     */
     public BreakReader(BlockDb first, Ledgers ledgers, @Nullable ReadPoint from, ReadPoint to) throws IOException {
         this.first = first;
         this.ledgers = ledgers;
@@ -161,14 +186,19 @@ public final class BreakReader {
         return spans;
     }
 
-    /** As {@link HostedStore#recording}. If several sources claim the table, the weakest counts. */
+    /**
+     * Returns a table's source, watermark and recording gaps in the period. If several sources write the table, the
+     * result has the oldest watermark and the gaps of all of them.
+     */
     public Recording recording(TableName table) throws IOException {
         return recording(table, true);
     }
 
     /**
-     * @param entriesOnly whether the watermark must hold for evidence files. Unlike reads, they omit a transaction's
-     *     pending parts
+     * Combines the recordings of all of a table's sources with the recording gaps of the ledgers.
+     *
+     * @param entriesOnly whether the watermark must be valid for evidence files. These contain only entries that are in
+     *     a ledger, whereas reads also see the unresolved parts of committed cross-shard transactions
      */
     private Recording recording(TableName table, boolean entriesOnly) throws IOException {
         List<Recording> sources = sources(table, entriesOnly).getOrDefault(table.toString(), List.of());
@@ -182,13 +212,19 @@ public final class BreakReader {
                         .toList());
     }
 
-    /** As {@link HostedStore#breakWarnings(TableName, ReadPoint, ReadPoint, Predicate)}. */
+    /**
+     * Returns a warning sentence for each recording gap in the period.
+     *
+     * @param table the table to report on; null for all tables
+     * @param shown tests whether the caller may see a table. It applies only if {@code table} is null
+     */
     public List<String> warnings(@Nullable TableName table, Predicate<TableName> shown) throws IOException {
         if (table != null) {
             return recording(table, false).warnings();
         }
         Map<String, List<Recording>> sources = sources(null, false);
-        // One gap concerns many tables, and ends for each with its comparison.
+        // Group the gaps by kind and start. One gap in the source affects many tables, but ends separately for each,
+        // once that table has been compared with the ledger.
         Map<Span, Map<TableName, Span>> events = new LinkedHashMap<>();
         for (TableName name : sources.isEmpty() ? List.<TableName>of() : createdTables(sources::containsKey)) {
             if (shown.test(name)) {
@@ -206,16 +242,18 @@ public final class BreakReader {
     }
 
     /**
-     * A stolen key hides no change of a table. But its report may be no entry yet, so a list of everything names it.
+     * Returns the warnings for the ledgers' own recording gaps, and for key compromises reported in the period. A
+     * compromise hides no change to a table. But its report may not be in the ledger yet, so the warnings for all
+     * tables mention it.
      */
     private List<String> sentencesOfLedgers() throws IOException {
         List<String> sentences = new ArrayList<>();
         List<List<Break>> shards = ledgers.breaks();
         for (int shard = 0; shard < shards.size(); shard++) {
-            String place = shards.size() > 1 ? " in shard " + shard : "";
+            String location = shards.size() > 1 ? " in shard " + shard : "";
             spans(shards.get(shard)).stream()
                     .filter(this::isInPeriod)
-                    .forEach(span -> sentences.add(span.sentence(place)));
+                    .forEach(span -> sentences.add(span.sentence(location)));
             for (Break event : shards.get(shard)) {
                 if (event.kind() == Break.Kind.STOLEN_KEY && event.at() > start && event.at() <= end) {
                     sentences.add(event.sentence(shard, shards.size()));
@@ -245,8 +283,8 @@ public final class BreakReader {
     }
 
     /**
-     * These losses concern every table: the lost blocks may have had direct writes, or the record that a table is
-     * relayed.
+     * Returns the losses of ledger blocks that outbox relays have detected in the period. These apply to every table,
+     * because the lost blocks may have contained direct writes, or the record that marks a table as relayed.
      */
     private Stream<Span> noticedByRelays() throws IOException {
         return hasRelays() ? SourceRecords.losses(present()).stream().filter(this::isInPeriod) : Stream.empty();
@@ -276,22 +314,24 @@ public final class BreakReader {
     }
 
     /**
-     * By the name of a table, what its sources say about the period. It asks no other shard unless there is a source.
+     * Returns, by table name, the recording of each connector or relay that writes the table, restricted to the period.
+     * Other shards are contacted only if the database has a connector or a relay.
      */
     private Map<String, List<Recording>> sources(@Nullable TableName only, boolean entriesOnly) throws IOException {
-        // The name of a followed table begins with its schema.
-        List<TableName> followers =
-                only == null || only.toString().contains(".") ? createdTables(POSITIONS.asMatchPredicate()) : List.of();
+        // The name of a table that a connector captures begins with its PostgreSQL schema and a dot.
+        List<TableName> positionTables = only == null || only.toString().contains(".")
+                ? createdTables(POSITION_TABLE.asMatchPredicate())
+                : List.of();
         boolean relayed = hasRelays();
-        if (followers.isEmpty() && !relayed) {
+        if (positionTables.isEmpty() && !relayed) {
             return Map.of();
         }
         SourceRecords records =
-                new SourceRecords(present(), endsNow ? present() : lastMoment(entriesOnly ? only : null), only);
+                new SourceRecords(present(), endsNow ? present() : snapshotsAtEnd(entriesOnly ? only : null), only);
         Map<String, List<Recording>> tables = new HashMap<>();
         BiConsumer<String, Recording> collect = (table, whole) ->
                 tables.computeIfAbsent(table, unused -> new ArrayList<>()).add(inPeriod(whole));
-        for (TableName positions : followers) {
+        for (TableName positions : positionTables) {
             records.ofFollower(positions).forEach(collect);
         }
         if (relayed) {
@@ -317,7 +357,7 @@ public final class BreakReader {
         return written == null ? ledgers.read(at) : ledgers.readWritten(written, at);
     }
 
-    private List<StoreSnapshot> lastMoment(@Nullable TableName written) throws IOException {
+    private List<StoreSnapshot> snapshotsAtEnd(@Nullable TableName written) throws IOException {
         Cut cut = to.cut();
         if (cut != null && cut.heights().size() == shardCount(first)) {
             return read(written, now().cut(cut));

@@ -9,19 +9,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a program that embeds the database when changes may be missing. Unlike the rest of this package, it is part of
- * the API.
+ * Reports recording gaps to a program that embeds the database: the intervals in which changes or their authors may be
+ * missing. Unlike the rest of this package, this class is part of the public API.
  */
 public final class BreakWarnings {
     private BreakWarnings() {}
 
     /**
-     * A sentence for each time of a period in which changes, or their authors, may not have reached the ledger. Show
-     * them beside a diff, an activity or a history.
+     * Returns a warning sentence for each interval in a period during which changes, or their authors, may not have
+     * reached the ledger. Show the warnings beside a diff, an activity log or a history.
      *
-     * @param table null for all tables
-     * @param from null if the period has no start
-     * @param to null for the present
+     * @param table the table to report on; null for all tables
+     * @param from the start of the period; null if it has none
+     * @param to the end of the period; null for the present
      */
     public static List<String> between(
             BlockDb db, @Nullable TableName table, @Nullable Instant from, @Nullable Instant to) throws IOException {

@@ -2,18 +2,20 @@ package io.blockdb.service;
 
 import java.util.Locale;
 
-/** How current a read must be on a member of a cluster. */
+/** The consistency level of a read on a cluster member, which determines how stale its result may be. */
 public enum Consistency {
-    /** Sees everything that was acknowledged anywhere before the read began. */
+    /** The read sees every write that any member acknowledged before the read began. */
     LINEARIZABLE,
-    /** Sees what the leader has applied. */
+    /** The read sees what the Raft leader has applied. On the leader itself, that can be stale around an election. */
     LEADER,
-    /** Sees everything that was acknowledged some time ago. */
+    /**
+     * Bounded staleness: the read sees every write that was acknowledged more than {@link ReadPoint#maxLagMillis} ago.
+     */
     BOUNDED,
-    /** Sees what this member has applied. */
+    /** The read sees what this member has applied, and needs no quorum. */
     EVENTUAL;
 
-    /** As requests write it. */
+    /** Returns the name in lower case, as used in requests. */
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT);

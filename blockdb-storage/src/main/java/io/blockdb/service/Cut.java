@@ -8,21 +8,27 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One moment of all shards: the height of a block in each ledger. A read at a cut also sees the parts that are open
- * there and whose decision is inside the cut.
+ * A cross-shard snapshot, given as one block height for each ledger. A read at a cut also sees the writes of a
+ * transaction that is still prepared in a shard at that height, if the transaction's commit record lies within the cut.
  *
- * @param heights by shard
+ * @param heights the height of the newest visible block of each ledger, indexed by shard
  */
 public record Cut(List<Long> heights) {
-    /** No ledger reaches this height. So a client of any release that reads entries at such a cut gets an error. */
+    /**
+     * The placeholder height for a shard that could not be reached. No ledger grows this high, so a client of any
+     * release gets an error if it reads entries at such a cut.
+     */
     private static final long UNKNOWN = 999_999_999_999_999L;
 
-    /** Copies the list. */
+    /** Copies the list of heights. */
     public Cut {
         heights = List.copyOf(heights);
     }
 
-    /** Parses what {@link #toString} has returned; null if the text is no cut of so many shards. */
+    /**
+     * Parses the output of {@link #toString}. Returns null if the string is malformed or does not have exactly
+     * {@code shards} heights.
+     */
     public static @Nullable Cut parse(String text, int shards) {
         return text.matches("[0-9]{1,16}(\\.[0-9]{1,16}){" + (shards - 1) + "}")
                 ? new Cut(
@@ -30,29 +36,32 @@ public record Cut(List<Long> heights) {
                 : null;
     }
 
-    /** The moment of shard 0 while another shard is away. Only tables, rules and holds can be listed at it. */
+    /**
+     * Returns a cut that has a real height only for shard 0, for use while another shard is unavailable. It supports
+     * only listing tables, constraints and legal holds.
+     */
     public static Cut ofFirstShard(long height, int shards) {
         List<Long> heights = new ArrayList<>(Collections.nCopies(shards, UNKNOWN));
         heights.set(0, height);
         return new Cut(heights);
     }
 
-    /** Whether {@link #ofFirstShard} has made it. */
+    /** Returns whether this cut came from {@link #ofFirstShard}, and so has a real height only for shard 0. */
     public boolean isOfFirstShard() {
         return hasShards() && height(1) == UNKNOWN;
     }
 
-    /** Whether it is the moment of several ledgers. */
+    /** Returns whether this cut spans more than one ledger. */
     public boolean hasShards() {
         return heights.size() > 1;
     }
 
-    /** The height of one shard. */
+    /** Returns the height of a shard's newest visible block. */
     public long height(int shard) {
         return heights.get(shard);
     }
 
-    /** The heights with dots between them, such as {@code 12.40.7}. */
+    /** Returns the heights separated by dots, such as {@code 12.40.7}. */
     @Override
     public String toString() {
         return heights.stream().map(String::valueOf).collect(Collectors.joining("."));

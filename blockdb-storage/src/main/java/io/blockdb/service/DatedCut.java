@@ -3,13 +3,17 @@ package io.blockdb.service;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An end of a period, fixed so that all pages of its changes agree.
+ * A cross-shard snapshot together with a time. It pins the start or end of a period, so that all pages of a result use
+ * the same bounds.
  *
- * @param cut the newest blocks
- * @param time decides what has expired, in microseconds since the Unix epoch
+ * @param cut the newest visible block of each ledger
+ * @param time the time against which expiry is evaluated, in microseconds since the Unix epoch
  */
 public record DatedCut(Cut cut, long time) {
-    /** Parses what {@link #toString} has returned; null if the text is not that of so many shards. */
+    /**
+     * Parses the output of {@link #toString}. Returns null if the string is malformed or does not have exactly
+     * {@code shards} heights.
+     */
     public static @Nullable DatedCut parse(String text, int shards) {
         String[] parts = text.split("@", -1);
         Cut cut = Cut.parse(parts[0], shards);
@@ -18,12 +22,12 @@ public record DatedCut(Cut cut, long time) {
                 : null;
     }
 
-    /** This moment, with the other properties of a point. */
+    /** Returns a copy of {@code point} that reads at this cut and time. */
     public ReadPoint in(ReadPoint point) {
         return point.dated(cut, time);
     }
 
-    /** Such as {@code 12.40.7@1795276496125697}. */
+    /** Returns the cut and the time in microseconds, such as {@code 12.40.7@1795276496125697}. */
     @Override
     public String toString() {
         return cut + "@" + time;

@@ -3,30 +3,35 @@ package io.blockdb.service;
 import java.time.Duration;
 
 /**
- * Ends work that has used up its time. The work calls {@link #run} regularly.
+ * A time limit for a long-running read, enforced cooperatively: the read calls {@link #run} regularly, which throws
+ * once the time is up.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class Deadline implements Runnable {
-    private final long begun = System.nanoTime();
-    private final Duration allowed;
+    private final long startNanos = System.nanoTime();
+    private final Duration timeout;
 
-    /** A deadline that counts from now. */
-    public Deadline(Duration allowed) {
-        this.allowed = allowed;
+    /** Creates a deadline that expires after {@code timeout}, counted from now. */
+    public Deadline(Duration timeout) {
+        this.timeout = timeout;
     }
 
-    /** Whether the time is used up. */
+    /** Returns whether the deadline has passed. */
     public boolean isOver() {
-        return System.nanoTime() - begun > allowed.toNanos();
+        return System.nanoTime() - startNanos > timeout.toNanos();
     }
 
-    /** @throws StoreException with {@link ErrorCode#DEADLINE} if the time is used up */
+    /**
+     * Checks that the deadline has not passed.
+     *
+     * @throws StoreException with {@link ErrorCode#DEADLINE} if it has
+     */
     @Override
     public void run() {
         if (isOver()) {
             throw new StoreException(
-                    ErrorCode.DEADLINE, "this takes longer than " + allowed.toMillis() + " ms: ask for less at once");
+                    ErrorCode.DEADLINE, "this takes longer than " + timeout.toMillis() + " ms: ask for less at once");
         }
     }
 }

@@ -26,36 +26,41 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One table, index, rule or hold, as a ledger has it. All shards of a database must have the same definitions.
+ * The state of one schema object in one ledger: a table, legal hold, retention rule, constraint, secondary index or
+ * state-proof setting. All shards of a database must have the same definitions.
  *
- * @param id which one it is
- * @param setting the operation that puts it in force; null if it was never set, or was switched off, released or
- *     deleted
+ * @param id identifies the schema object
+ * @param setting the operation that produces this state; null if the object was never defined, or has been disabled,
+ *     released or deleted
  */
 public record Definition(Id id, @Nullable Operation setting) {
-    /** Ends the id of a transaction with which the members copy a definition by themselves. */
+    /**
+     * The suffix of the id of a transaction in which cluster members copy a definition between shards without a
+     * client's request.
+     */
     public static final String COPY_SUFFIX = ClientWrites.DEFINITION_COPY_SUFFIX;
 
     private static final Id IMPLICIT = new Id(Kind.RULE, new String(RulesTable.IMPLICIT, UTF_8));
 
     /**
-     * The kinds, in the order in which a ledger should get them: a table first, and holds before a rule that erases.
+     * The kinds of definitions, in the order in which to apply them to a ledger: the table first, and legal holds
+     * before a retention rule that could erase the held values.
      */
     public enum Kind {
-        /** The policy of a table, and whether it is erasable. */
+        /** A table's policy (write-once or versioned), and whether the table is erasable. */
         TABLE,
         /** A legal hold. */
         HOLD,
-        /** The periods of a table. */
+        /** A table's retention periods, {@code keep} and {@code erase_after}. */
         RETENTION,
-        /** What a table requires of its values, or whether implicit tables are off. */
+        /** The constraint on a table's values, or the database-wide switch that disables implicit tables. */
         RULE,
-        /** An index of fields. */
+        /** A secondary index. */
         INDEX,
-        /** Whether a table is proved. */
+        /** Whether state proofs are enabled for a table. */
         PROVED;
 
-        /** The system table of this kind. */
+        /** Returns the system table that stores definitions of this kind. */
         public TableName table() {
             return switch (this) {
                 case TABLE -> SystemTables.TABLES;
@@ -69,13 +74,13 @@ public record Definition(Id id, @Nullable Operation setting) {
     }
 
     /**
-     * Names a definition.
+     * Identifies a definition.
      *
-     * @param kind its kind
-     * @param name its key in the system table of that kind
+     * @param kind the kind of definition, which selects its system table
+     * @param name the definition's key in that system table
      */
     public record Id(Kind kind, String name) implements Comparable<Id> {
-        /** The definition that a command changes. */
+        /** Returns the id of the definition that a command changes. */
         public static Id of(Operation command) {
             if (command instanceof Operation.PlaceHold hold) {
                 return new Id(Kind.HOLD, hold.name());
@@ -104,12 +109,12 @@ public record Definition(Id id, @Nullable Operation setting) {
                             Kind.TABLE, Objects.requireNonNull(tableOf(command)).toString());
         }
 
-        /** Its key in the system table. */
+        /** Returns the definition's key in its system table. */
         public byte[] key() {
             return name.getBytes(UTF_8);
         }
 
-        /** Whether it is the switch for implicit tables, which belongs to no table. */
+        /** Returns whether this id names the switch for implicit tables, which belongs to no table. */
         public boolean isImplicitTables() {
             return equals(IMPLICIT);
         }
@@ -120,12 +125,16 @@ public record Definition(Id id, @Nullable Operation setting) {
         }
     }
 
-    /** Parses the value of an entry. Null stands for no entry. */
+    /**
+     * Parses a definition from its value in the system table.
+     *
+     * @param value null if the system table has no entry for the id
+     */
     public static Definition parse(Id id, byte @Nullable [] value) throws CorruptionException {
         return new Definition(id, value == null ? null : inForce(commandOf(id, value)));
     }
 
-    /** The definitions of a kind that are in force in a snapshot. */
+    /** Returns the definitions of one kind that are in effect in a snapshot. */
     public static Map<Id, Definition> all(Kind kind, Snapshot snapshot) throws IOException {
         Map<Id, Definition> all = new HashMap<>();
         try (Cursor cursor = snapshot.cursor(kind.table(), KeyRange.all())) {
@@ -172,7 +181,7 @@ public record Definition(Id id, @Nullable Operation setting) {
         return Operation.SetRetention.of(table, rule.keep(), rule.eraseAfter());
     }
 
-    /** The command itself, or null if it leaves nothing in force. */
+    /** Returns the command, or null if the command only removes or disables a definition. */
     private static @Nullable Operation inForce(@Nullable Operation command) {
         boolean off = command instanceof Operation.ReleaseHold
                 || command instanceof Operation.DeleteIndex
@@ -184,7 +193,7 @@ public record Definition(Id id, @Nullable Operation setting) {
         return off ? null : command;
     }
 
-    /** The table that a command names, or null. */
+    /** Returns the table that a schema command names; null if the command is null or names no table. */
     public static @Nullable TableName tableOf(@Nullable Operation command) {
         if (command instanceof Operation.CreateTable create) {
             return create.table();
@@ -210,28 +219,34 @@ public record Definition(Id id, @Nullable Operation setting) {
         return command instanceof Operation.CreateIndex index ? index.table() : null;
     }
 
-    /** The periods that it sets. Other kinds set none. */
+    /**
+     * Returns the retention periods that this definition sets; {@link RetentionRule#NONE} if it is of another kind or
+     * not in effect.
+     */
     public RetentionRule retention() {
         return setting instanceof Operation.SetRetention set ? set.appliedTo(RetentionRule.NONE) : RetentionRule.NONE;
     }
 
-    /** Whether it is what a command for this definition asks for. */
+    /**
+     * Returns whether this definition already has the state that a command requests. The command must be for this
+     * definition.
+     */
     public boolean fulfils(Operation command) {
         if (command instanceof Operation.AlterTable alter) {
             return setting instanceof Operation.CreateTable table && table.erasable() == alter.erasable();
         }
         if (command instanceof Operation.SetRetention set) {
-            return stays(retention().keep().toSeconds(), set.keep())
-                    && stays(retention().eraseAfter().toSeconds(), set.eraseAfter());
+            return isUnchanged(retention().keep().toSeconds(), set.keep())
+                    && isUnchanged(retention().eraseAfter().toSeconds(), set.eraseAfter());
         }
         return isSameAs(new Definition(id, inForce(command)));
     }
 
-    private static boolean stays(long period, long asked) {
-        return asked == Operation.SetRetention.UNCHANGED || asked == period;
+    private static boolean isUnchanged(long period, long requested) {
+        return requested == Operation.SetRetention.UNCHANGED || requested == period;
     }
 
-    /** Whether two ledgers have exactly the same. */
+    /** Returns whether this definition has exactly the same setting as its counterpart in another ledger. */
     public boolean isSameAs(Definition other) {
         if (setting instanceof Operation.PlaceHold one && other.setting instanceof Operation.PlaceHold two) {
             return one.table().equals(two.table())
@@ -241,14 +256,20 @@ public record Definition(Id id, @Nullable Operation setting) {
         return Objects.equals(setting, other.setting);
     }
 
-    /** As {@link #isSameAs}, apart from the policy of a table, which nothing can change. */
+    /**
+     * Returns whether this definition has the same setting as its counterpart in another ledger, ignoring a table's
+     * policy, which no command can change.
+     */
     public boolean agreesWith(Definition other) {
         return setting instanceof Operation.CreateTable one && other.setting instanceof Operation.CreateTable two
                 ? one.erasable() == two.erasable()
                 : isSameAs(other);
     }
 
-    /** The next command on the way to another state. A hold or an index must go before its name is used again. */
+    /**
+     * Returns the next command that moves this definition towards {@code goal}. Replacing a legal hold or a secondary
+     * index takes two commands, because the old one must be removed before its name is reused.
+     */
     public Operation stepTo(Definition goal) {
         if (setting instanceof Operation.PlaceHold) {
             return new Operation.ReleaseHold(id.name, "another shard has released it");

@@ -11,17 +11,20 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * A definition that a shard has in another way than shard 0. Its texts name no prefix, reason or condition, because
- * they also reach the log and the health.
+ * A schema definition that differs between shard 0 and another shard. Its messages omit key prefixes, hold reasons and
+ * constraint expressions, because they also appear in the server's log and in health reports.
  *
- * @param first as shard 0 has it
- * @param shard the other shard
- * @param other as that shard has it
+ * @param first the definition in shard 0
+ * @param shard the number of the other shard
+ * @param other the definition in that shard
  */
 public record DefinitionMismatch(Definition first, int shard, Definition other) {
     private static final int FAILURES_MAX = 100;
 
-    /** Compares the definitions of a shard with those of shard 0. One that a map lacks is not in force. */
+    /**
+     * Returns the differences between the definitions of shard 0 and those of another shard, sorted by id. A definition
+     * that is missing from a map counts as not in effect.
+     */
     public static List<DefinitionMismatch> between(
             Map<Definition.Id, Definition> first, int shard, Map<Definition.Id, Definition> other) {
         SortedSet<Definition.Id> ids = new TreeSet<>(first.keySet());
@@ -34,7 +37,10 @@ public record DefinitionMismatch(Definition first, int shard, Definition other) 
                 .toList();
     }
 
-    /** A report with some notes, and a failure for each mismatch. One that {@link #isPermanent} becomes a note. */
+    /**
+     * Returns a copy of a verification report with the remarks added as notes, and with a failure for each mismatch. A
+     * {@linkplain #isPermanent permanent} mismatch becomes a note instead.
+     */
     public static VerifyReport addTo(VerifyReport report, Collection<DefinitionMismatch> found, List<String> remarks) {
         List<VerifyReport.Failure> failures = new ArrayList<>(report.failures());
         List<String> notes = new ArrayList<>(report.notes());
@@ -62,12 +68,15 @@ public record DefinitionMismatch(Definition first, int shard, Definition other) 
                 notes);
     }
 
-    /** Whether only the policy of a table differs. Under 0.4.0, a shard took writes to a table that it had lost. */
+    /**
+     * Returns whether only a table's policy differs, which no command can repair. Release 0.4.0 could cause this,
+     * because a shard accepted writes to a table whose definition it had lost.
+     */
     public boolean isPermanent() {
         return first.agreesWith(other);
     }
 
-    /** What differs. */
+    /** Returns a message that describes the difference between the two shards. */
     public String text() {
         String name = "'" + first.id().name() + "'";
         String subject = switch (first.id().kind()) {
@@ -99,7 +108,7 @@ public record DefinitionMismatch(Definition first, int shard, Definition other) 
         };
     }
 
-    /** What an admin can do about it. */
+    /** Returns a message that tells an admin how to resolve the mismatch. */
     public String advice() {
         if (isPermanent()) {
             return "A policy never changes, so copy the records to a new table";

@@ -18,64 +18,71 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page of the changes between two moments.
+ * One page of the changes between two snapshots.
  *
- * @param from where the period begins; null if that is before the first entry
- * @param to where it ends
+ * @param from the start of the period; null if the period starts before the first entry
+ * @param to the end of the period
  * @param page the changes
- * @param names for each author of the page as the ledger has it, the name of its principal, if the caller may see it
- * @param notes what was searched, and what could not be
+ * @param names maps each author string, as stored in the ledger, to its principal's name, if the caller may see that
+ *     name
+ * @param notes a description of the search, and warnings about what could not be searched
  */
 public record DiffResult(
         @Nullable DatedCut from, DatedCut to, DiffPage page, Map<String, String> names, SearchNotes notes) {
-    /** Computes a page. */
+    /** Executes diff queries, one page at a time. */
     public interface Pages {
-        /** The page of a query. */
+        /** Returns the page of changes at the query's position. */
         DiffPage read(DiffQuery query) throws IOException;
     }
 
-    /** Computes a page with its warnings. */
+    /** Executes diff queries one page at a time, and reports warnings. */
     public interface Search {
-        /** @param warnings takes those of entries that the filters leave out, in any thread */
+        /**
+         * Returns the page of changes at the query's position.
+         *
+         * @param warnings receives warnings about entries that the filters omit; may be called on any thread
+         */
         DiffPage read(DiffQuery query, Consumer<String> warnings) throws IOException;
     }
 
     /**
-     * Reads a page, and translates between the ids and the names of principals.
+     * Reads one page of a diff. Resolves principal names in the query to ids, and author ids in the result to names.
      *
-     * @param named whether the caller may see the name of an author's principal
-     * @param history as {@code search}, but from the first entry on
-     * @throws IllegalArgumentException if an empty result only means that an end user was taken for a principal's id
+     * @param nameVisible tests whether the caller may see the name of an author's principal
+     * @param search executes a query over the period
+     * @param history executes a query from the first entry on, to detect a misspelt field name
+     * @throws IllegalArgumentException if the result is empty only because an end user's name was interpreted as a
+     *     principal's id
      */
     public static DiffResult read(
             @Nullable DatedCut from,
             DatedCut to,
             DiffQuery query,
             Replica replica,
-            Predicate<String> named,
+            Predicate<String> nameVisible,
             Search search,
             Pages history)
             throws IOException {
         AuthorSearch author =
-                AuthorSearch.resolve(query.authors(), () -> replica.principals().list(), named);
+                AuthorSearch.resolve(query.authors(), () -> replica.principals().list(), nameVisible);
         List<String> authors = author.authors();
-        Set<String> leftOut = new ConcurrentSkipListSet<>();
-        DiffPage page = search.read(query.by(authors), leftOut::add);
-        Pages pages = asked -> search.read(asked, warning -> {});
+        Set<String> filterWarnings = new ConcurrentSkipListSet<>();
+        DiffPage page = search.read(query.by(authors), filterWarnings::add);
+        Pages pages = pageQuery -> search.read(pageQuery, warning -> {});
         if (authors.size() == 1
                 && Principal.isId(authors.get(0))
                 && query.position() == null
                 && replica.principals().find(authors.get(0)) == null
                 && findsNothing(page, query, pages)) {
-            refuseEndUser(query.by("/" + authors.get(0)), pages);
+            rejectIfEndUserMatches(query.by("/" + authors.get(0)), pages);
         }
         return new DiffResult(
                 from,
                 to,
                 page,
-                AuthorNames.of(page.changes(), replica, named),
+                AuthorNames.of(page.changes(), replica, nameVisible),
                 new SearchNotes(author.authors(), SearchSummary.of(query, author), author.warnings())
-                        .with(List.copyOf(leftOut))
+                        .with(List.copyOf(filterWarnings))
                         .with(unknownField(query, history)));
     }
 
@@ -91,9 +98,10 @@ public record DiffResult(
     }
 
     /**
-     * Turns the warnings into an error if this is the first page and all pages are empty.
+     * Throws the warnings as an {@link IllegalArgumentException} if this is the first page and the whole diff is empty.
+     * Does nothing if there are no warnings.
      *
-     * @param pages reads the further pages
+     * @param pages reads the later pages
      */
     public void refuseIfEmptyWithWarnings(DiffQuery query, Pages pages) throws IOException {
         if (!notes.warnings().isEmpty() && query.position() == null && findsNothing(page, query, pages)) {
@@ -101,8 +109,12 @@ public record DiffResult(
         }
     }
 
-    /** An id never finds an end user, or a program could pass for a principal. But the caller may have meant one. */
-    private static void refuseEndUser(DiffQuery asEndUser, Pages pages) throws IOException {
+    /**
+     * Throws if the query finds changes when its author is interpreted as an end user, which the caller may have meant.
+     * A search for a principal's id never matches an end user, because an application could otherwise impersonate a
+     * principal.
+     */
+    private static void rejectIfEndUserMatches(DiffQuery asEndUser, Pages pages) throws IOException {
         if (!findsNothing(pages.read(asEndUser), asEndUser, pages)) {
             throw new IllegalArgumentException("an author of 16 hex digits means a principal, and none has this id."
                     + " For the end user, ask for '" + asEndUser.authors().get(0) + "'");
@@ -124,7 +136,10 @@ public record DiffResult(
                         .allMatch(kind -> page.totals().count(kind) == 0);
     }
 
-    /** The beginning of the period for the next page. */
+    /**
+     * Returns the pinned start of the period, for requesting the next page; null if the period starts before the first
+     * entry.
+     */
     public @Nullable ReadPoint start() {
         return from == null ? null : from.in(ReadPoint.NOW);
     }

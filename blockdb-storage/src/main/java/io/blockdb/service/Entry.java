@@ -7,13 +7,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry that was read. An entry that a transaction has yet to commit has the sequence -1, and neither a place nor an
- * author.
+ * A ledger entry as returned by a read. A transaction's own uncommitted write has the sequence -1, and neither a block
+ * nor an author.
  *
- * @param revision its key and value
- * @param ledger the id of its ledger in hex
- * @param place its block; null unless the {@link EntryDetail} includes it
- * @param author who wrote it; null unless the {@link EntryDetail} includes it
+ * @param revision the entry's key and value
+ * @param ledger the id of the entry's ledger, in hex
+ * @param place the block that contains the entry; null unless the read's {@link EntryDetail} includes it
+ * @param author who wrote the entry; null unless the read's {@link EntryDetail} includes it
  */
 public record Entry(
         Revision revision,
@@ -21,14 +21,14 @@ public record Entry(
         @Nullable BlockRef place,
         @Nullable Author author) {
     /**
-     * Who wrote an entry.
+     * The author of an entry.
      *
-     * @param id as the ledger has it: the id of a principal, perhaps with an end user, or any text; empty if none was
-     *     recorded
-     * @param name the name of that principal; null if there is none, or if the caller may not see it
+     * @param id the author string as stored in the ledger: a principal's id, optionally with an end user, or an
+     *     arbitrary string; empty if none was recorded
+     * @param name the principal's name; null if the id names no principal, or if the caller may not see the name
      */
     public record Author(String id, @Nullable String name) {
-        /** An author, with the name that the principals have for it. */
+        /** Returns the author for a stored author string, with its principal's name looked up in the replica. */
         public static Author of(String id, Replica replica) throws IOException {
             String writer = io.blockdb.base.Author.parse(id).principal();
             Principal principal = writer.isEmpty() ? null : replica.principals().find(writer);
@@ -36,7 +36,10 @@ public record Entry(
         }
     }
 
-    /** The place of a stored entry that was read with it. */
+    /**
+     * Returns the block that contains this entry. The entry must be committed, and have been read with at least
+     * {@link EntryDetail#PLACE}.
+     */
     public BlockRef requirePlace() {
         return Objects.requireNonNull(place, "the entry was read without its block");
     }

@@ -1,17 +1,17 @@
 package io.blockdb.service;
 
-/** How much of an entry is read. Each constant includes those before it, and costs more. */
+/** Selects how much of an entry a read returns. Each level includes the previous ones, and costs more. */
 public enum EntryDetail {
-    /** Its key and its sequence. Only for listings. */
+    /** Only the entry's key and sequence. This level is only for listing keys. */
     KEY,
-    /** Its value. */
+    /** Also the entry's value. */
     VALUE,
-    /** Its block. */
+    /** Also the height, hash and timestamp of the block that contains the entry. */
     PLACE,
-    /** Its author. */
+    /** Also the entry's author. */
     AUTHOR;
 
-    /** Whether this includes another detail. */
+    /** Returns whether this level includes everything that {@code other} does. */
     public boolean has(EntryDetail other) {
         return compareTo(other) >= 0;
     }

@@ -6,21 +6,24 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies an entry of the ledger, by its number and, if they are known, by its table and key. Whoever may read the
- * table can ask for an entry by its key. Only those who may read the whole ledger can ask for it by its number alone.
- * Compared by identity; the key is not copied.
+ * Identifies a ledger entry by its sequence and, optionally, its table and key. A caller who supplies the table and key
+ * needs only permission to read that table. A request by sequence alone needs permission to read the whole ledger.
+ * Instances are compared by identity, and the key is not copied.
  *
- * @param sequence its number
- * @param table its table, or null if it is not known
- * @param key its key, or null if it is not known
+ * @param sequence the entry's sequence
+ * @param table the entry's table; null if unknown
+ * @param key the entry's key; null if unknown
  */
 public record EntryKey(long sequence, @Nullable TableName table, byte @Nullable [] key) {
-    /** An entry of which only the number is known. */
+    /** Identifies an entry by its sequence alone. */
     public static EntryKey of(long sequence) {
         return new EntryKey(sequence, null, null);
     }
 
-    /** Whether a receipt is about this entry. This does not check the receipt. */
+    /**
+     * Returns whether a receipt has this sequence, and this table and key if they are known. This does not verify the
+     * receipt.
+     */
     public boolean isAnsweredBy(Receipt receipt) {
         return receipt.sequence() == sequence
                 && (table == null || table.toString().equals(receipt.table()))

@@ -7,13 +7,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of erasing a value. Its bytes are gone from the ledger.
+ * The result of erasing a value, once it has been overwritten in the ledger.
  *
- * @param commit of the entry in {@code _erasures}
- * @param copies the copies that may still contain the value
- * @param members how far each member of the cluster is; empty without a cluster
- * @param backupPending whether a continuous backup may still have the value; null if none is known
- * @param memberBackups which members have written the backups of {@code copies}, and which may have more
+ * @param commit the commit of the erasure's entry in {@code _erasures}
+ * @param copies the locations where copies of the value may remain
+ * @param members the progress of the erasure on each cluster member; empty without a cluster
+ * @param backupPending whether a continuous backup may still contain the value; null if no continuous backup is known
+ * @param memberBackups which members wrote the snapshot backups in {@code copies}, and which members may have more
  */
 public record ErasedValue(
         Commit commit,
@@ -21,36 +21,36 @@ public record ErasedValue(
         List<Member> members,
         @Nullable Boolean backupPending,
         List<MemberBackups> memberBackups) {
-    /** Copies the lists. */
+    /** Copies the lists of members and of their backups. */
     public ErasedValue {
         members = List.copyOf(members);
         memberBackups = List.copyOf(memberBackups);
     }
 
-    /** The result in a directory that no server has open. */
+    /** Creates the result of an erasure in a data directory that no server has open. */
     public ErasedValue(Commit commit, ErasureCopies copies) {
         this(commit, copies, List.of(), null, List.of());
     }
 
     /**
-     * The backup copies of a present or former member that may have the value.
+     * The snapshot backups of a current or former cluster member that may contain the erased value.
      *
      * @param id the member's id
-     * @param backups directories on its machine
-     * @param incomplete whether it may have more, because it does not answer, or runs an older release
+     * @param backups the backups' directories on that member's machine
+     * @param incomplete whether the member may have more backups, because it does not respond or runs an older release
      */
     public record MemberBackups(String id, List<Path> backups, boolean incomplete) {}
 
     /**
-     * A member of the cluster.
+     * The progress of an erasure on one cluster member.
      *
-     * @param id its id
-     * @param reachable whether it answers; if not, the rest is false, because nothing is known
-     * @param overwritten whether its ledger no longer holds the value
-     * @param logPurged whether its Raft log no longer holds the value
+     * @param id the member's id
+     * @param reachable whether the member responds. If not, its state is unknown and the other flags are false
+     * @param overwritten whether the member's ledger no longer contains the value
+     * @param logPurged whether the member's Raft log no longer contains the value
      */
     public record Member(String id, boolean reachable, boolean overwritten, boolean logPurged) {
-        /** Whether the value is gone there. */
+        /** Returns whether the value is gone from both the ledger and the Raft log of this member. */
         public boolean done() {
             return overwritten && logPurged;
         }

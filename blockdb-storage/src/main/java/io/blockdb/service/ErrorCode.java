@@ -17,55 +17,56 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The kinds of failures. Each face translates them with one switch.
+ * The protocol-independent categories of failure. Each interface (command line, HTTP, gRPC, Redis) maps them to its own
+ * error codes in one switch.
  */
 public enum ErrorCode {
     /** The request is not valid. */
     INVALID(false),
-    /** The caller is not known, or its credentials no longer hold. */
+    /** Authentication failed: the caller is unknown, or its credentials are no longer valid. */
     UNAUTHORIZED(false),
-    /** The caller lacks a right. */
+    /** The caller lacks a required permission. */
     FORBIDDEN(false),
-    /** What the request names does not exist. */
+    /** The requested object, such as a key, table or snapshot, does not exist. */
     NOT_FOUND(false),
-    /** A write-once key has another value. */
+    /** A key in a write-once table already has a different value. */
     DUPLICATE_KEY(false),
-    /** The request does not fit the present state, or a condition does not hold. */
+    /** The request conflicts with the database's current state, or one of its preconditions failed. */
     CONFLICT(false),
-    /** Transactions waited for one another, and this one gave way. */
+    /** The transaction was aborted to resolve or prevent a deadlock. */
     DEADLOCK(true),
-    /** Another transaction has kept a key locked for too long. */
+    /** Another transaction holds the lock on a key, and did not release it in time. */
     LOCKED(true),
-    /** The value was erased. */
+    /** The requested value was erased. */
     ERASED(false),
     /** The request exceeds a limit. */
     TOO_LARGE(false),
-    /** Other requests use what this one needs. */
+    /** Other requests are using a resource that this request needs, such as memory. */
     BUSY(true),
-    /** The database takes no writes now. */
+    /** The database currently accepts no writes. */
     READ_ONLY(true),
-    /** The server cannot do this now. */
+    /** The server is temporarily unable to handle the request. */
     UNAVAILABLE(true),
-    /** The cluster has no leader now. */
+    /** The cluster currently has no Raft leader. */
     NO_LEADER(true),
-    /** A read has used up its time. */
+    /** A read exceeded its time limit. */
     DEADLINE(false),
-    /** A write may or may not have happened. */
+    /** A write may or may not have been committed. */
     OUTCOME_UNKNOWN(false),
     /** The disk is nearly full. */
     DISK_FULL(false),
-    /** A file is damaged. */
+    /** A database file is corrupt. */
     DAMAGED(false),
     /** Any other failure. */
     INTERNAL(false);
 
-    /** An exception that names its own code. */
+    /** Implemented by exceptions that supply their own error code. */
     public interface Source {
-        /** The code of this failure. */
+        /** Returns the error code of this exception. */
         ErrorCode code();
     }
 
-    /** A subclass comes before its superclass. */
+    /** The error codes of exception classes. The first match wins, so a subclass must precede its superclass. */
     private static final List<Map.Entry<Class<?>, ErrorCode>> OF_CLASSES = List.of(
             Map.entry(DeadlockException.class, DEADLOCK),
             Map.entry(LockTimeoutException.class, LOCKED),
@@ -87,12 +88,12 @@ public enum ErrorCode {
         this.retrySafe = retrySafe;
     }
 
-    /** Whether nothing was done, and the same request may succeed soon. */
+    /** Returns whether a request that failed with this code had no effect, and may succeed if it is retried soon. */
     public boolean retrySafe() {
         return retrySafe;
     }
 
-    /** Classifies a failure, also one that a future has wrapped. */
+    /** Returns the error code of a failure, after unwrapping it from a future's exception if necessary. */
     public static ErrorCode of(Throwable thrown) {
         Throwable failure = Task.cause(thrown);
         if (failure instanceof Source source) {

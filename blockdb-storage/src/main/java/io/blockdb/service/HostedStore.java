@@ -11,46 +11,61 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store whose ledgers are in this process or in its cluster. It knows what a client of a server does not.
+ * A store whose ledgers are hosted by this process or by its cluster. It adds operations that a remote client cannot
+ * perform, such as mapping keys to shards and reading local table definitions.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public interface HostedStore extends Store {
-    /** The ids of its ledgers in hex, by shard. */
+    /** Returns the ids of the store's ledgers in hex, indexed by shard. */
     List<String> ledgers() throws IOException;
 
-    /** The shard that has a key of a client's table. */
+    /** Returns the number of the shard that stores a key of a user table. */
     int shardOf(TableName table, byte[] key) throws IOException;
 
-    /** Whether a read of a {@link StoreSnapshot} or a {@link Tx} may block until another member answers. */
+    /**
+     * Returns whether a read from a {@link StoreSnapshot} or a {@link Tx} may block until another cluster member
+     * responds.
+     */
     boolean waitsForMembers();
 
-    /** The properties of a table as this process knows them now, whether the table was created or not. */
+    /**
+     * Returns a table's properties from this process's current state, even if the table was never explicitly created.
+     */
     TableInfo table(TableName name) throws IOException;
 
-    /** Whether a table is proved, as this process knows it. */
+    /** Returns whether state proofs are enabled for a table, according to this process's current state. */
     boolean isProved(TableName name) throws IOException;
 
-    /** The retention rule of a table, as this process knows it. */
+    /** Returns a table's retention rule, according to this process's current state. */
     RetentionRule retention(TableName name) throws IOException;
 
-    /** What a table requires of its values, as this process knows it; empty for nothing. */
+    /**
+     * Returns the constraint on a table's values, according to this process's current state; empty if there is none.
+     */
     String rule(TableName name) throws IOException;
 
-    /** Whether a table has a unique index, so that a put may be refused because of its value. */
+    /** Returns whether a table has a unique index, in which case a put may be rejected because of its value. */
     boolean hasUniqueIndex(TableName table) throws IOException;
 
-    /** Whether the author of a batch has used its request id before. */
+    /**
+     * Returns whether the batch's author has already used the batch's request id (idempotency key); false if the batch
+     * has none.
+     */
     boolean knowsRequest(WriteBatch batch) throws IOException;
 
-    /** The key of an entry; null if there is no such entry, or if it belongs to another table. */
+    /**
+     * Returns the key of the entry with a sequence in a shard; null if there is no such entry, or if the entry belongs
+     * to another table.
+     */
     byte @Nullable [] keyAt(TableName table, int shard, long sequence) throws IOException;
 
     /**
-     * The source and the breaks of a table in a period.
+     * Returns a table's source, watermark and recording gaps in a period.
      *
-     * @param from null if the period has no start
-     * @param to a cut with a time means these blocks, for a question that asks up to that time
+     * @param from the start of the period; null if it has none
+     * @param to the end of the period. If it has both a cut and a time, the cut selects the blocks to read, and the
+     *     period ends at the time
      */
     Recording recording(TableName table, @Nullable ReadPoint from, ReadPoint to) throws IOException;
 
@@ -60,24 +75,27 @@ public interface HostedStore extends Store {
         return breakWarnings(table, from, to, any -> true);
     }
 
-    /** The same, for a caller who may see only some tables. */
+    /**
+     * Returns a warning sentence for each recording gap in a period, like {@link Store#breakWarnings}, for a caller who
+     * may see only the tables that pass {@code shown}.
+     */
     List<String> breakWarnings(
             @Nullable TableName table, @Nullable ReadPoint from, ReadPoint to, Predicate<TableName> shown)
             throws IOException;
 
-    /** How a transaction with an id has ended. Null if no ledger says so. Writes nothing. */
+    /** Returns how the transaction with this id ended; null if no ledger records an outcome. This writes nothing. */
     @Nullable
     EndedTransaction outcome(String transaction) throws IOException;
 
-    /** Aborts a transaction with an id unless it was committed, and returns how it has ended. */
+    /** Aborts the transaction with this id unless it has already ended, and returns its outcome. */
     EndedTransaction abort(String transaction, String reason) throws IOException;
 
     /**
-     * The entry that has ended a transaction.
+     * The ledger entry that records the outcome of a transaction.
      *
-     * @param outcome what it says
-     * @param ledger the id of its ledger in hex
-     * @param place its block
+     * @param outcome the recorded commit or abort
+     * @param ledger the id of the entry's ledger, in hex
+     * @param place the block that contains the entry
      */
     record EndedTransaction(TransactionOutcome outcome, String ledger, BlockRef place) {}
 }

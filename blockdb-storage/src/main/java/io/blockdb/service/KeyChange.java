@@ -6,14 +6,17 @@ import java.io.IOException;
 
 /** The ways to change the signing key of a ledger. */
 public enum KeyChange {
-    /** As {@link BlockDb#prepareKey}. */
+    /** Adds the next key, while the old key keeps signing. See {@link BlockDb#prepareKey}. */
     PREPARE,
-    /** As {@link BlockDb#rotateKey(String)}. */
+    /** Switches to a new key, and retires the old one. See {@link BlockDb#rotateKey(String)}. */
     ROTATE,
-    /** As {@link BlockDb#replaceLostKey(String)}. */
+    /**
+     * Adds a new key when no existing key can sign, and retires the old ones. See
+     * {@link BlockDb#replaceLostKey(String)}.
+     */
     REPLACE_LOST;
 
-    /** Makes the change, and records its author with the entries of the keys. */
+    /** Performs this key change on a database, and records {@code author} as the author of the resulting entries. */
     public KeyRotation apply(BlockDb db, String author) throws IOException {
         return switch (this) {
             case PREPARE -> db.prepareKey(author);

@@ -23,31 +23,36 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the evidence of moments and of writes from a ledger in this process.
+ * Builds two kinds of proof from a ledger in this process: which block a point in time corresponds to, and what a batch
+ * or transaction wrote.
  *
- * <p>Threading: any thread. Calls block.
+ * <p>Threading: thread-safe. Calls block.
  *
- * @param checkpoints gives a checkpoint that covers every write answered before, such as {@code db::checkpoint}
- * @param cosigner null if the evidence of a write needs only the database's own signature
+ * @param checkpoints returns a checkpoint that covers every write acknowledged before the call, such as
+ *     {@code db::checkpoint}
+ * @param cosigner supplies cosigned checkpoints for the proofs of writes; null if the database's own signature is
+ *     enough
  */
 public record LedgerEvidence(
         BlockDb db, Task<Checkpoint> checkpoints, @Nullable Cosigner cosigner) {
-    /** Has several members sign. */
+    /** Obtains checkpoints that several cluster members have signed. */
     @FunctionalInterface
     public interface Cosigner {
-        /** A checkpoint of at least this many blocks. */
+        /** Returns a cosigned checkpoint that covers at least this many blocks. */
         Checkpoint covering(long blocks) throws IOException;
     }
 
     /**
-     * The evidence of a moment in this ledger.
+     * Returns this ledger's part of the proof of a snapshot: a checkpoint that covers the snapshot and, if a time was
+     * requested, the headers of the blocks just before and after that time.
      *
-     * @param height the last block of the moment
-     * @param micros the time that has led to that block; null if none was asked for
-     * @param inCut whether the block belongs to a closed cut of several shards
-     * @param rights decide which headers are shown
+     * @param height the height of the snapshot's last block
+     * @param micros the requested time that was resolved to that block, in microseconds since the Unix epoch; null if
+     *     no time was requested
+     * @param inCut whether the block belongs to a consistent cross-shard snapshot, so that its height must not change
+     * @param permissions determines which block headers the caller may see
      */
-    public MomentProof.Ledger moment(long height, @Nullable Long micros, boolean inCut, ReceiptRights rights)
+    public MomentProof.Ledger moment(long height, @Nullable Long micros, boolean inCut, ReceiptRights permissions)
             throws IOException {
         Checkpoint checkpoint = checkpoints.run();
         long size = checkpoint.treeSize();
@@ -58,7 +63,8 @@ public record LedgerEvidence(
         if (micros == null) {
             return new MomentProof.Ledger(height, checkpoint.note(), null, null);
         }
-        // A block may have been on its way when the height was found. One ledger can take it in, but a cut cannot.
+        // A block with an earlier timestamp may have been in flight when the height was resolved. A single ledger's
+        // snapshot can advance to include it, but that could make a cross-shard snapshot inconsistent.
         long last = height;
         while (!inCut && last + 1 < size && db.block(last + 1).timestamp() <= micros) {
             last++;
@@ -67,24 +73,25 @@ public record LedgerEvidence(
         return new MomentProof.Ledger(
                 last,
                 checkpoint.note(),
-                header(last, checkpoint, rights),
-                nextProves ? header(last + 1, checkpoint, rights) : null);
+                header(last, checkpoint, permissions),
+                nextProves ? header(last + 1, checkpoint, permissions) : null);
     }
 
     /**
-     * The receipt of an entry of a block that the caller may see or has written; null if there is none. The header of
-     * another block would let the caller test guesses of its entries.
+     * Returns a receipt, without its value, that proves a block's header. It is for an entry of the block that the
+     * caller may see or has written. Returns null if there is no such entry, because the header would then let the
+     * caller test guesses about the block's entries.
      */
-    private @Nullable Receipt header(long height, Checkpoint checkpoint, ReceiptRights rights) throws IOException {
+    private @Nullable Receipt header(long height, Checkpoint checkpoint, ReceiptRights permissions) throws IOException {
         LedgerBlock block = block(height);
         for (int index = 0; index < block.entryCount(); index++) {
             EntryLeaf leaf = block.leaf(index);
-            boolean own = !rights.author().isEmpty()
-                    && rights.author().equals(Author.parse(leaf.author()).principal())
+            boolean own = !permissions.author().isEmpty()
+                    && permissions.author().equals(Author.parse(leaf.author()).principal())
                     && !leaf.table().isSystem();
             byte[] erasure =
                     leaf.isOf(ReceiptRights.ERASURES) ? block.value(index).value() : null;
-            if (own || rights.sees(leaf.table(), leaf.key(), erasure)) {
+            if (own || permissions.sees(leaf.table(), leaf.key(), erasure)) {
                 return db.receipt(block.header().firstSequence() + index, checkpoint)
                         .withheld();
             }
@@ -92,13 +99,19 @@ public record LedgerEvidence(
         return null;
     }
 
-    /** The batch that an author has written with a request id; null if there is none, or if the id has expired. */
+    /**
+     * Returns the proof of the batch that an author wrote with a request id; null if there is no such batch, or the id
+     * has expired.
+     */
     public @Nullable WriteProof ofRequest(String author, byte[] requestId) throws IOException {
         long sequence = db.shard().request(author, requestId);
         return sequence < 0 ? null : batchEndingAt(sequence);
     }
 
-    /** What a transaction has written in this ledger; null unless it is committed or done here. */
+    /**
+     * Returns the proof of what a transaction wrote in this ledger; null unless this ledger records the transaction as
+     * committed or, in a participant shard, as done.
+     */
     public @Nullable WriteProof ofTransaction(String id) throws IOException {
         TransactionOutcome outcome = db.transactions().outcome(id);
         return outcome == null || !outcome.committed() ? null : batchEndingAt(outcome.sequence());
@@ -107,7 +120,7 @@ public record LedgerEvidence(
     private WriteProof batchEndingAt(long sequence) throws IOException {
         Receipt last = receipt(sequence);
         LedgerBlock body = db.engine().bodyOf(sequence);
-        // No cache may hold a salt, because it can be erased.
+        // Reread a block with salted values from the ledger. Salts must never be cached, because they can be erased.
         LedgerBlock block = body.hasSaltedValues() ? block(last.height()) : body;
         Bundle.Part part;
         try {
@@ -124,7 +137,10 @@ public record LedgerEvidence(
         return new WriteProof(List.of(part), null, salts);
     }
 
-    /** A write is final, so any checkpoint that covers it will do. Each new one costs its holder a check. */
+    /**
+     * Returns the receipt of an entry, against an existing checkpoint if possible. A committed write is final, so any
+     * checkpoint that covers it is enough, and each new checkpoint costs the client a further check.
+     */
     private Receipt receipt(long sequence) throws IOException {
         if (cosigner != null) {
             return db.receipt(
@@ -138,7 +154,10 @@ public record LedgerEvidence(
         }
     }
 
-    /** An erasure counts from its entry on, also while the bytes are still on the disk. */
+    /**
+     * Returns an entry's salt: empty if the entry is unsalted, and null if its value is withheld or erased. An erasure
+     * takes effect once it is committed, even while the bytes are still on disk.
+     */
     private static byte @Nullable [] salt(LedgerBlock block, int index, Snapshot now) throws IOException {
         if (block.saltLength(index) == 0) {
             return new byte[0];
@@ -153,7 +172,10 @@ public record LedgerEvidence(
                 : block.value(index).salt();
     }
 
-    /** The part of a bundle that ends with the receipt of an entry in {@code _tx}. */
+    /**
+     * Returns this ledger's part of a transaction's bundle, given the receipt of the transaction's outcome entry in
+     * {@code _tx}.
+     */
     public Bundle.Part part(Receipt outcome) throws IOException {
         LedgerBlock block = db.engine().bodyOf(outcome.sequence());
         try {

@@ -16,10 +16,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The proofs of a ledger in this process. It checks no rights.
+ * Provides the proofs of a ledger in this process. It checks no permissions.
  *
- * @param signsFirst whether a receipt waits for its checkpoint however long that takes. Otherwise it fails with a
- *     {@link io.blockdb.db.CheckpointPendingException} while many blocks must be read back
+ * @param signsFirst whether a request for a receipt waits for a covering checkpoint, however long signing takes. If
+ *     false, the request fails with a {@link io.blockdb.db.CheckpointPendingException} while many blocks still await
+ *     read-back verification
  */
 public record LocalProofs(BlockDb db, boolean signsFirst) implements Proofs {
     @Override
@@ -61,7 +62,10 @@ public record LocalProofs(BlockDb db, boolean signsFirst) implements Proofs {
         return receipt;
     }
 
-    /** As {@link #receipt}, but returns the receipt of the sequence even if that belongs to another key. */
+    /**
+     * Returns the receipt of the entry at a sequence. Unlike {@link #receipt}, this does not check that the entry has
+     * the expected table and key.
+     */
     public Receipt receiptAtSequence(EntryKey entry) throws IOException {
         try {
             if (signsFirst && !isCovered(entry)) {
@@ -77,7 +81,10 @@ public record LocalProofs(BlockDb db, boolean signsFirst) implements Proofs {
         }
     }
 
-    /** Whether a signed checkpoint covers an entry, so that its receipt needs no new one. */
+    /**
+     * Returns whether the newest signed checkpoint covers an entry, so that the entry's receipt needs no new
+     * checkpoint.
+     */
     public boolean isCovered(EntryKey entry) throws IOException {
         Checkpoint signed = db.newestCheckpoint();
         return signed != null

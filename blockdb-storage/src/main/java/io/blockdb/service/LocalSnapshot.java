@@ -24,10 +24,14 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A snapshot of one ledger in this process. */
+/**
+ * A {@link StoreSnapshot} of one ledger in this process.
+ *
+ * @param isPresent whether the snapshot was opened at the present, rather than at a given height or time
+ */
 record LocalSnapshot(Replica replica, BlockDb db, Snapshot snapshot, boolean isPresent)
         implements StoreSnapshot, ActivityReader.Ledgers {
-    /** A revision of a database with as much as was asked for. */
+    /** Wraps a revision in an {@link Entry}, and looks up its block and author if {@code detail} includes them. */
     static Entry entry(Replica replica, BlockDb db, Revision revision, EntryDetail detail) throws IOException {
         long sequence = revision.sequence();
         return new Entry(
@@ -96,8 +100,8 @@ record LocalSnapshot(Replica replica, BlockDb db, Snapshot snapshot, boolean isP
     }
 
     @Override
-    public SearchResultPage find(Query query, EntryDetail detail, Runnable goingOn) throws IOException {
-        Hits found = snapshot.search(query, goingOn);
+    public SearchResultPage find(Query query, EntryDetail detail, Runnable cancellationCheck) throws IOException {
+        Hits found = snapshot.search(query, cancellationCheck);
         List<SearchResultPage.Hit> hits = found.hits().stream()
                 .map(hit -> new SearchResultPage.Hit(
                         hit.key(),
@@ -151,16 +155,17 @@ record LocalSnapshot(Replica replica, BlockDb db, Snapshot snapshot, boolean isP
     }
 
     @Override
-    public DiffResult diff(@Nullable ReadPoint from, DiffQuery query, Predicate<String> named) throws IOException {
+    public DiffResult diff(@Nullable ReadPoint from, DiffQuery query, Predicate<String> nameVisible)
+            throws IOException {
         Snapshot start = from == null ? null : start(from);
         return DiffResult.read(
                 start == null ? null : dated(start),
                 dated(snapshot),
                 query,
                 replica,
-                named,
-                (asked, warnings) -> snapshot.diffByIds(start, asked, warnings),
-                asked -> snapshot.diffByIds(null, asked));
+                nameVisible,
+                (pageQuery, warnings) -> snapshot.diffByIds(start, pageQuery, warnings),
+                pageQuery -> snapshot.diffByIds(null, pageQuery));
     }
 
     private @Nullable Snapshot start(ReadPoint from) throws IOException {
@@ -179,8 +184,8 @@ record LocalSnapshot(Replica replica, BlockDb db, Snapshot snapshot, boolean isP
     }
 
     @Override
-    public ActivityResult activity(ActivityRequest request, Predicate<String> named) throws IOException {
-        return new ActivityReader(replica, dated(snapshot), this).read(request, named);
+    public ActivityResult activity(ActivityRequest request, Predicate<String> nameVisible) throws IOException {
+        return new ActivityReader(replica, dated(snapshot), this).read(request, nameVisible);
     }
 
     @Override

@@ -28,35 +28,39 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One ledger in this process, alone or replicated. It changes threads only to wait for the cluster, a lock or the disk.
+ * A {@link Store} of one ledger in this process, standalone or replicated. An operation stays on the calling thread
+ * unless it must wait for the cluster, a lock or the disk.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class LocalStore implements HostedStore {
     private final Replica replica;
 
-    /** A store of a ledger, which stays with its owner. */
+    /** Creates a store for a replica. The caller keeps ownership of the replica's database, and closes it. */
     public LocalStore(Replica replica) {
         this.replica = replica;
     }
 
-    /** The id of a database's ledger in hex; empty if it does not have one yet. */
+    /** Returns the id of a database's ledger in hex; empty if the ledger has no id yet. */
     public static String ledgerOf(BlockDb db) {
         LedgerId id = db.engine().ledgerId();
         return id == null ? "" : id.toString();
     }
 
     @Override
-    public CompletableFuture<WriteResult> write(WriteBatch batch, Executor answers) {
+    public CompletableFuture<WriteResult> write(WriteBatch batch, Executor callbackExecutor) {
         return Task.start(() -> {
             BlockDb db = replica.database();
             replica.checkRoom();
-            return explained(replica, db, Task.start(() -> db.writeAsync(batch, answers)))
+            return explained(replica, db, Task.start(() -> db.writeAsync(batch, callbackExecutor)))
                     .thenApply(commit -> new WriteResult(commit, ledgerOf(db), null));
         });
     }
 
-    /** A write whose failure the replica has seen. */
+    /**
+     * Returns a future that completes like {@code write}, except that a failure is first passed through
+     * {@link Replica#failed}.
+     */
     static <T extends @Nullable Object> CompletableFuture<T> explained(
             Replica replica, BlockDb db, CompletableFuture<T> write) {
         return write.exceptionallyCompose(
@@ -69,7 +73,10 @@ public final class LocalStore implements HostedStore {
                 .thenCompose(current -> Task.now(() -> moment(at)));
     }
 
-    /** A moment of what the ledger has now. It does not wait for the cluster. */
+    /**
+     * Opens a snapshot from the ledger's current local state, without waiting for the cluster. The read point's
+     * consistency level is ignored.
+     */
     public StoreSnapshot moment(ReadPoint at) throws IOException {
         BlockDb db = replica.database();
         return new LocalSnapshot(replica, db, snapshot(db, at).announcing(at.values()), at.isPresent());
@@ -98,7 +105,8 @@ public final class LocalStore implements HostedStore {
     public CompletableFuture<Tx> begin(Tx.Options options) {
         String id = options.id();
         CompletableFuture<Void> current = Task.start(() -> replica.awaitCurrent(options.consistency(), 0));
-        // The first id of a ledger is a write, which the thread that follows the cluster must not wait for.
+        // The ledger's first transaction with an id causes a write. The thread that applies the Raft log may complete
+        // this future, and must not wait for that write, so continue in the pool.
         return Task.after(current, ForkJoinPool.commonPool(), () -> {
             BlockDb db = replica.database();
             Transactions all = db.transactions();

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** A transaction on one ledger in this process. */
+/** Adapts a {@link Transaction} on one ledger in this process to the {@link Tx} interface. */
 record LocalTx(Replica replica, BlockDb db, Transaction transaction) implements Tx {
     @Override
     public @Nullable Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException {
@@ -64,22 +64,23 @@ record LocalTx(Replica replica, BlockDb db, Transaction transaction) implements 
     }
 
     @Override
-    public CompletableFuture<Void> lock(TableName table, byte[] key, Executor threads) {
-        return Task.after(Task.start(() -> transaction.lockAsync(table, key)), threads, () -> {
+    public CompletableFuture<Void> lock(TableName table, byte[] key, Executor executor) {
+        return Task.after(Task.start(() -> transaction.lockAsync(table, key)), executor, () -> {
             try {
                 byte[] unused = transaction.getForUpdate(table, key);
             } catch (ErasedException e) {
-                // The key is locked, and its reader decides what the erasure means.
+                // The lock was still acquired. The caller's subsequent read reports the erasure.
             }
             return CompletableFuture.completedFuture(null);
         });
     }
 
     @Override
-    public CompletableFuture<@Nullable WriteResult> commit(List<Condition.Unchanged> rights, Executor answers)
-            throws IOException {
+    public CompletableFuture<@Nullable WriteResult> commit(
+            List<Condition.Unchanged> permissionChecks, Executor callbackExecutor) throws IOException {
         replica.checkRoom();
-        return LocalStore.explained(replica, db, transaction.expect(rights).commitAsync(answers))
+        return LocalStore.explained(
+                        replica, db, transaction.expect(permissionChecks).commitAsync(callbackExecutor))
                 .thenApply(commit -> commit == null ? null : new WriteResult(commit, LocalStore.ledgerOf(db), null));
     }
 

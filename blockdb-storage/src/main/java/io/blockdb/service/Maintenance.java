@@ -14,46 +14,61 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an administrator does with a database: in this process, or behind a server. {@link ErrorCode} classifies what
- * the methods throw.
+ * The administrative operations on a local or remote database: erasure, key management and snapshot backups.
+ * {@link ErrorCode} classifies the exceptions that the methods throw.
  *
- * <p>Threading: any thread. Calls block.
+ * <p>Threading: thread-safe. Calls block.
  */
 public interface Maintenance {
     /**
-     * Erases the value of one entry, and returns when its bytes are gone from the ledger.
+     * Erases the value of one entry, and returns once the value has been overwritten in the ledger.
      *
-     * @param author who erases it; a server takes only its end user and reference, and records its caller
-     * @param patience how long to wait for the members of a cluster; null for the server's default
+     * @param author who erases the value. A server uses only the end user and the reference from this string, and
+     *     records the authenticated caller as the principal
+     * @param timeout how long to wait for the cluster's members to finish; null for the server's default
      */
     ErasedValue erase(
-            TableName table, byte[] key, long sequence, String reason, String author, @Nullable Duration patience)
-            throws IOException;
-
-    /** As {@code BlockDb.eraseRevisions}, with the author and the patience of {@link #erase}. */
-    ErasedRecord eraseRevisions(
-            TableName table, byte[] key, RevisionScope scope, String reason, String author, @Nullable Duration patience)
+            TableName table, byte[] key, long sequence, String reason, String author, @Nullable Duration timeout)
             throws IOException;
 
     /**
-     * As {@code Retention.resume}, in all ledgers.
+     * Erases the values of all revisions of a key, or of all but the newest, like {@code BlockDb.eraseRevisions}. The
+     * author and the timeout work as in {@link #erase}.
+     */
+    ErasedRecord eraseRevisions(
+            TableName table, byte[] key, RevisionScope scope, String reason, String author, @Nullable Duration timeout)
+            throws IOException;
+
+    /**
+     * Resumes age-based erasure in all ledgers, after a restore, recovery or repair has paused it. See
+     * {@code Retention.resume}.
      *
-     * @param dryRun whether to change nothing
-     * @param author who decides it; a server records its caller instead
-     * @return a sentence for each break that the erasure has waited for
+     * @param dryRun whether to return the reasons for the pause without resuming
+     * @param author who resumes erasure; a server records the authenticated caller instead
+     * @return a sentence for each recording gap that paused erasure
      */
     List<String> resumeErasure(boolean dryRun, String author) throws IOException;
 
     /**
-     * Changes the key that signs.
+     * Prepares, rotates or replaces the signing key.
      *
-     * @param author who changes it; a server records its caller instead
+     * @param author who changes the key; a server records the authenticated caller instead
      */
     KeyRotation changeKey(KeyChange change, String author) throws IOException;
 
-    /** As {@code BlockDb.reportStolenKey}. A server records its caller as the author. */
+    /**
+     * Records that a retired signing key was compromised, like {@code BlockDb.reportStolenKey}. A server records the
+     * authenticated caller as the author.
+     *
+     * @param kept a checkpoint saved before the compromise, at which the key's validity ends; null to end it at the
+     *     key's retirement
+     * @return true if the report is in the ledger; false if it is in effect, but still waits to be appended
+     */
     boolean reportStolenKey(String keyId, @Nullable Checkpoint kept) throws IOException;
 
-    /** Copies the database to a directory of its own machine. A server takes only a name in its {@code backup_dir}. */
-    BackupReport backup(Path directory, BackupOptions how, CopyProgress progress) throws IOException;
+    /**
+     * Writes a snapshot backup to a directory on the database's own machine. A server accepts only a name within its
+     * {@code backup_dir}.
+     */
+    BackupReport backup(Path directory, BackupOptions options, CopyProgress progress) throws IOException;
 }

@@ -3,71 +3,86 @@ package io.blockdb.service;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits the memory that a server holds for its clients, on all faces together. Each client is within its own limits,
- * but many of them could fill the heap. What does not fit is refused, and the client can try again.
+ * Limits the total memory that a server holds for its clients, across all protocols. Each client has its own limits,
+ * but many clients together could still fill the heap. A reservation that does not fit is rejected, and the client can
+ * retry.
  *
- * <p>Memory that outlives a request may take only a part of the budget. So transactions, queues and subscriptions
- * cannot shut out large reads and writes.
+ * <p>State that outlives a request may use only a quarter of the budget, so that transactions, queues and subscriptions
+ * cannot starve large reads and writes.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class MemoryBudget {
-    /** Caches and memtables have a budget of their own, in {@code HeapBudget}. */
+    /**
+     * The default budget is the maximum heap size divided by this number. Caches and memtables have a separate budget,
+     * {@code HeapBudget}.
+     */
     private static final int HEAP_SHARE = 3;
 
-    private static final int KEPT_SHARE = 4;
+    private static final int STATE_SHARE = 4;
 
-    /** Lets a server with the smallest heap still hold one request of the largest size. */
-    private static final long LEAST = 72 << 20;
+    /**
+     * The minimum default budget, which lets a server with the smallest heap still hold one request of the maximum
+     * size.
+     */
+    private static final long DEFAULT_BYTES_MIN = 72 << 20;
 
     private final long max;
-    private final AtomicLong all = new AtomicLong();
-    private final AtomicLong kept = new AtomicLong();
+    private final AtomicLong totalReserved = new AtomicLong();
+    private final AtomicLong stateReserved = new AtomicLong();
     private final AtomicLong refusals = new AtomicLong();
 
-    /** A budget of this many bytes. */
+    /** Creates a budget of {@code max} bytes. */
     public MemoryBudget(long max) {
         this.max = max;
     }
 
-    /** The budget that fits the heap of this process. */
+    /** Creates a budget of a third of this process's maximum heap size, but at least 72 MiB. */
     public static MemoryBudget ofHeap() {
-        return new MemoryBudget(Math.max(LEAST, Runtime.getRuntime().maxMemory() / HEAP_SHARE));
+        return new MemoryBudget(Math.max(DEFAULT_BYTES_MIN, Runtime.getRuntime().maxMemory() / HEAP_SHARE));
     }
 
-    /** The size of the budget in bytes. */
+    /** Returns the size of the budget, in bytes. */
     public long max() {
         return max;
     }
 
-    /** The most bytes that a request can count on while no other one takes any. */
+    /**
+     * Returns the number of bytes that a request can always reserve if no other request is in progress: the budget
+     * minus the share for long-lived state.
+     */
     public long largest() {
-        return max - max / KEPT_SHARE;
+        return max - max / STATE_SHARE;
     }
 
-    /** The bytes that are taken now. */
+    /** Returns the number of bytes currently reserved by all accounts. */
     public long taken() {
-        return all.get();
+        return totalReserved.get();
     }
 
     /**
-     * How often bytes were not available. While this grows, clients that hold memory and do not read should give way.
+     * Returns how many reservations have failed because the whole budget was exhausted. While this count grows, the
+     * server should drop clients that hold memory but do not read their responses.
      */
     public long refusals() {
         return refusals.get();
     }
 
-    /** An empty account for what is in transit: a request, what is read for it, or its answer. */
+    /** Opens an empty account for short-lived memory: a request, the data read for it, or its response. */
     public Account forRequest() {
         return new Account(false);
     }
 
-    /** An empty account for what a client keeps between its requests. */
+    /** Opens an empty account for state that a client keeps between requests, such as a transaction. */
     public Account forState() {
         return new Account(true);
     }
 
-    /** The refusal of what does not fit even if nobody else takes memory. */
+    /**
+     * Returns the exception for a reservation that would not fit even if the rest of the budget were free.
+     *
+     * @param what the purpose of the memory, for the message
+     */
     public static StoreException tooLarge(String what) {
         return new StoreException(
                 ErrorCode.TOO_LARGE,
@@ -80,22 +95,25 @@ public final class MemoryBudget {
         return before + bytes <= limit;
     }
 
-    /** The bytes of one holder. It can be used again after it was closed. Any thread may use it. */
+    /**
+     * The memory reserved by one owner, such as a request or a transaction. An account is thread-safe, and can be
+     * reused after it is closed.
+     */
     public final class Account implements AutoCloseable {
-        private final boolean state;
+        private final boolean longLived;
         private final AtomicLong held = new AtomicLong();
 
-        private Account(boolean state) {
-            this.state = state;
+        private Account(boolean longLived) {
+            this.longLived = longLived;
         }
 
-        /** Takes bytes if they are available. */
+        /** Reserves bytes if they are available, and returns whether it did. */
         public boolean tryTake(long bytes) {
-            if (state && !add(kept, bytes, max / KEPT_SHARE)) {
+            if (longLived && !add(stateReserved, bytes, max / STATE_SHARE)) {
                 return false;
             }
-            if (!add(all, bytes, max)) {
-                kept.addAndGet(state ? -bytes : 0);
+            if (!add(totalReserved, bytes, max)) {
+                stateReserved.addAndGet(longLived ? -bytes : 0);
                 refusals.incrementAndGet();
                 return false;
             }
@@ -104,11 +122,11 @@ public final class MemoryBudget {
         }
 
         /**
-         * Takes bytes.
+         * Reserves bytes, or throws.
          *
-         * @param what what they are for, such as {@code this transaction}
-         * @throws StoreException with {@link ErrorCode#BUSY} if they are not available now, and with {@link
-         *     ErrorCode#TOO_LARGE} if they never are
+         * @param what the purpose of the memory, for the message, such as {@code this transaction}
+         * @throws StoreException with {@link ErrorCode#BUSY} if the bytes are not available now, or with
+         *     {@link ErrorCode#TOO_LARGE} if they can never fit
          */
         public void take(long bytes, String what) {
             if (!canEverHold(held() + bytes)) {
@@ -122,26 +140,26 @@ public final class MemoryBudget {
             }
         }
 
-        /** Whether these bytes would fit into this account if all others were empty. */
+        /** Returns whether this account could hold a total of {@code bytes} if all other accounts were empty. */
         public boolean canEverHold(long bytes) {
-            return bytes <= (state ? max / KEPT_SHARE : max);
+            return bytes <= (longLived ? max / STATE_SHARE : max);
         }
 
-        /** Gives bytes back, but no more than it holds. */
+        /** Releases bytes, but never more than this account holds. */
         public void give(long bytes) {
-            long given = Math.min(bytes, held.getAndUpdate(now -> Math.max(0, now - bytes)));
-            if (given > 0) {
-                all.addAndGet(-given);
-                kept.addAndGet(state ? -given : 0);
+            long released = Math.min(bytes, held.getAndUpdate(now -> Math.max(0, now - bytes)));
+            if (released > 0) {
+                totalReserved.addAndGet(-released);
+                stateReserved.addAndGet(longLived ? -released : 0);
             }
         }
 
-        /** The bytes that it holds. */
+        /** Returns the number of bytes that this account has reserved. */
         public long held() {
             return held.get();
         }
 
-        /** Gives everything back. */
+        /** Releases all bytes that this account has reserved. */
         @Override
         public void close() {
             give(Long.MAX_VALUE);

@@ -1,12 +1,12 @@
 package io.blockdb.service;
 
-/** The database does not have the height, the cut or the time that was asked for. */
+/** Thrown if the database has no snapshot at the requested height, cross-shard cut or time. */
 public final class NoSuchMomentException extends IllegalArgumentException implements ErrorCode.Source {
     private static final long serialVersionUID = 1L;
 
-    /** @param refusal says what the database has instead */
-    public NoSuchMomentException(IllegalArgumentException refusal) {
-        super(refusal.getMessage(), refusal);
+    /** Wraps the storage engine's exception, and keeps its message, which says what the database has instead. */
+    public NoSuchMomentException(IllegalArgumentException cause) {
+        super(cause.getMessage(), cause);
     }
 
     @Override

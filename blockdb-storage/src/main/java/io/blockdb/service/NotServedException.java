@@ -2,11 +2,11 @@ package io.blockdb.service;
 
 import java.io.IOException;
 
-/** A call has reached no member that serves it. Nothing was done, so it can be made again. */
+/** Thrown if a call reached no cluster member that could serve it. The call had no effect, so it is safe to retry. */
 public final class NotServedException extends IOException implements ErrorCode.Source {
     private static final long serialVersionUID = 1L;
 
-    /** Creates it with the reason. */
+    /** Creates an exception whose message says why the call was not served. */
     public NotServedException(String message) {
         super(message);
     }

@@ -8,24 +8,27 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** The ledgers that a database continues, as the faces read them. */
+/**
+ * Gives the command line and the server access to a database's predecessors: the earlier ledgers that it continues.
+ * Each is recorded as a released legal hold that contains the predecessor's last checkpoint.
+ */
 public final class Predecessors {
     private Predecessors() {}
 
-    /** The name of the released hold that records a checkpoint. */
+    /** Returns the name of the released legal hold that records the checkpoint's ledger as a predecessor. */
     public static String name(Checkpoint checkpoint) {
         return PredecessorReader.name(checkpoint);
     }
 
     /**
-     * The recorded checkpoints, sorted by the ids of their ledgers. It needs the role auditor.
+     * Returns the last checkpoint of each predecessor, sorted by ledger id. The caller needs the auditor role.
      *
-     * @param moment with shards, of shard 0
+     * @param snapshot a snapshot of the database or, with shards, of shard 0
      */
-    public static List<Checkpoint> checkpoints(StoreSnapshot moment) throws IOException {
+    public static List<Checkpoint> checkpoints(StoreSnapshot snapshot) throws IOException {
         List<Checkpoint> previous = new ArrayList<>();
         try (ScanCursor holds =
-                moment.scan(StoreScan.of(SystemTables.HOLDS, PredecessorReader.keys(), EntryDetail.VALUE))) {
+                snapshot.scan(StoreScan.of(SystemTables.HOLDS, PredecessorReader.keys(), EntryDetail.VALUE))) {
             while (holds.next()) {
                 byte[] value = Objects.requireNonNull(holds.entry().revision().value(), "a hold is never erased");
                 PredecessorReader.parse(holds.key(), value).ifPresent(previous::add);
@@ -35,10 +38,10 @@ public final class Predecessors {
     }
 
     /**
-     * Tells an admin that the previous database needs the same change. Empty if there is none. The change is made, so a
-     * failure is only a warning.
+     * Returns a reminder for an admin to repeat an operation in the predecessor databases; empty if there are none. The
+     * operation has already succeeded, so a failure to read the predecessors becomes a warning in the result.
      *
-     * @param what such as {@code hold}
+     * @param what the name of the operation, such as {@code hold}
      */
     public static List<String> reminders(Task<StoreSnapshot> now, String what) {
         try {

@@ -13,34 +13,40 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The proofs of one ledger: in this process, or behind a server. Nothing is checked here. {@link ErrorCode} classifies
- * what the methods throw.
+ * Fetches the checkpoints, proofs and public keys of one local or remote ledger, without verifying them.
+ * {@link ErrorCode} classifies the exceptions that the methods throw.
  *
- * <p>Threading: any thread. Calls block.
+ * <p>Threading: thread-safe. Calls block.
  */
 public interface Proofs {
-    /** The newest signed checkpoint, or null if there is none. */
+    /** Returns the newest signed checkpoint; null if there is none. */
     @Nullable
     Checkpoint newestCheckpoint() throws IOException;
 
-    /** A checkpoint that covers every write answered before the call. */
+    /** Returns a checkpoint that covers every write acknowledged before the call. */
     Checkpoint checkpoint() throws IOException;
 
     /**
-     * The receipt of an entry. If no checkpoint covers the entry, one is signed. Fails with {@link ErrorCode#NOT_FOUND}
-     * if there is no such entry, or if it has another key.
+     * Returns the receipt (inclusion proof) of an entry, signing a new checkpoint if none covers the entry. Fails with
+     * {@link ErrorCode#NOT_FOUND} if the sequence does not exist, or belongs to another key.
      */
     Receipt receipt(EntryKey entry) throws IOException;
 
-    /** One page of a proof of state. */
+    /** Returns one page of a state proof (a completeness or non-inclusion proof). */
     StateProof prove(StateQuestion question) throws IOException;
 
-    /** Proves that the first {@code from} blocks are unchanged among the first {@code to}. */
+    /**
+     * Returns a consistency proof that the ledger's first {@code from} blocks are a prefix of its first {@code to}
+     * blocks.
+     */
     ConsistencyProof consistency(long from, long to) throws IOException;
 
-    /** The keys that sign, or signed, for this ledger, oldest first. */
+    /** Returns this ledger's public signing keys, both active and retired, oldest first. */
     List<LedgerKey> keys() throws IOException;
 
-    /** As {@code BlockDb.stolenKeys}. A server of release 0.4.0 knows none. */
+    /**
+     * Returns the keys that were reported as compromised, as a map from the key's id to the end of its validity. The
+     * map is empty for a server of release 0.4.0.
+     */
     Map<String, KeyEnd> stolenKeys() throws IOException;
 }

@@ -11,11 +11,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why the answer to a historical read may lack something, as sentences for the reader. {@link Finder} makes
- * them, and each interface shows them in one place.
+ * Warnings for the user that the result of a historical read may be incomplete. {@link Finder} produces them, and each
+ * interface displays them in one place.
  *
- * @param expiry that records have expired since the point in time that was read, and are left out
- * @param breaks the recording gaps, in which changes or their authors may not have reached the ledger
+ * @param expiry sentences saying that records are omitted because they have expired since the point in time that was
+ *     read
+ * @param breaks sentences about recording gaps, in which changes or their authors may not have reached the ledger
  */
 public record ReadNotes(List<String> expiry, List<String> breaks) {
     public static final ReadNotes NONE = new ReadNotes(List.of(), List.of());
@@ -24,32 +25,39 @@ public record ReadNotes(List<String> expiry, List<String> breaks) {
         return expiry.isEmpty() && breaks.isEmpty();
     }
 
-    /** The sentences of both kinds. */
+    /** Returns the warnings about expiry, followed by those about recording gaps. */
     public List<String> all() {
         return Stream.concat(expiry.stream(), breaks.stream()).toList();
     }
 
-    /** The message of an error, followed by all sentences. */
+    /** Returns an error message with all warnings appended. */
     public String after(String message) {
         return isEmpty() ? message : message + ". " + String.join(" ", all());
     }
 
     /**
-     * Finds the {@link ReadNotes} of a read. A state of the present has none, and costs nothing here. All other calls
-     * may block. A failure becomes a note, so that the read itself still succeeds.
+     * Computes the {@link ReadNotes} for a read. A read of the current state has none, and costs nothing here. All
+     * other calls may block. A failure becomes a warning, so that the read itself still succeeds.
      *
-     * <p>Clients pin reads of the present to a cut, so a server does little for a state at a cut: it compares fewer
-     * keys, and does not look for breaks. The command line passes a cut only if its user has given one.
+     * <p>Clients pin reads of the current state to a cut (explicit block heights). A server therefore does less work
+     * for a read at a cut: it compares fewer keys, and does not look for recording gaps. The command line passes a cut
+     * only if its user supplied one.
      *
-     * <p>Threading: any thread.
+     * <p>Threading: thread-safe.
      */
     public static final class Finder {
-        /** A note is not worth reading a large table again. Beyond this many keys, it says what may be left out. */
+        /**
+         * The maximum number of keys checked for expiry, because a warning does not justify rereading a large table.
+         * Beyond this limit, the warning says only that records may be missing.
+         */
         private static final int KEYS_COMPARED_MAX = 1_000;
 
         private static final int KEYS_COMPARED_AT_CUT_MAX = 100;
 
-        /** What a search for expired records has found. The sentence takes the option that shows them. */
+        /**
+         * The result of a search for expired records, with its warning. The warning's {@code %s} stands for the option
+         * that includes those records.
+         */
         private enum Expired {
             NONE(""),
             THE_RECORD("the record existed then, but has expired since: %s includes it"),
@@ -78,16 +86,17 @@ public record ReadNotes(List<String> expiry, List<String> breaks) {
         }
 
         /**
-         * The caller must send the notes only beside the answer of {@code guarded}, which has checked the right to the
-         * table.
+         * Creates a finder for a server. Send its warnings only with a successful response from {@code guarded}, which
+         * has checked the permission to read the table.
          *
-         * @param unguarded is searched for expired records. That shows no record, so it is not for the read audit log
+         * @param unguarded the store that is searched for expired records. That search reveals no record, so it
+         *     bypasses the read audit log
          */
         public static Finder forServer(Store guarded, Store unguarded) {
             return new Finder(guarded, unguarded, true);
         }
 
-        /** For a get. */
+        /** Returns the warnings for a get of one key. */
         public ReadNotes ofKey(TableName table, ReadPoint at, byte[] key, boolean found) {
             return ofState(
                     table,
@@ -95,28 +104,29 @@ public record ReadNotes(List<String> expiry, List<String> breaks) {
                     () -> found ? Expired.NONE : among(table, at, List.of(key), Expired.THE_RECORD));
         }
 
-        /** For a read of several keys, of which some were not found. */
+        /** Returns the warnings for a read of several keys, given the keys that were not found. */
         public ReadNotes ofKeys(TableName table, ReadPoint at, List<byte[]> absent) {
             return ofState(table, at, () -> among(table, at, absent, Expired.SOME));
         }
 
-        /** For a scan, a search or a count. */
+        /** Returns the warnings for a scan, search or count over a key range. */
         public ReadNotes ofRange(TableName table, ReadPoint at, KeyRange range) {
             return ofState(table, at, () -> within(table, at, range, keysComparedMax(at)));
         }
 
         /**
-         * For an export. It reads every value and is kept as a record, so all its keys are worth comparing.
+         * Returns the warnings for an export. An export reads every value anyway, and is kept for reference, so all its
+         * keys are checked for expiry.
          *
-         * @param table null for all tables
+         * @param table the exported table; null for all tables
          */
         public ReadNotes ofExport(@Nullable TableName table, ReadPoint at, KeyRange range) {
             return ofState(table, at, () -> within(table, at, range, Long.MAX_VALUE));
         }
 
         /**
-         * For a history, a diff or an activity log, which leave out no expired record. The parameters are those of
-         * {@link Store#breakWarnings}.
+         * Returns the warnings for a history, a diff or an activity log. These omit no expired records, so only
+         * recording gaps are reported. The parameters are those of {@link Store#breakWarnings}.
          */
         public ReadNotes ofChanges(@Nullable TableName table, @Nullable ReadPoint from, ReadPoint to) {
             return new ReadNotes(List.of(), breaks(table, from, to));
@@ -169,7 +179,7 @@ public record ReadNotes(List<String> expiry, List<String> breaks) {
 
         private Expired within(@Nullable TableName only, ReadPoint at, KeyRange range, long keysMax)
                 throws IOException {
-            long left = keysMax;
+            long remainingKeys = keysMax;
             for (TableName table : tablesWithExpiry(only, at)) {
                 StoreScan keys = new StoreScan(table, range, EntryDetail.KEY, false, false, keysComparedMax(at) + 1);
                 try (ScanCursor all = read(at.sinceExpired(true)).scan(keys);
@@ -178,7 +188,7 @@ public record ReadNotes(List<String> expiry, List<String> breaks) {
                         if (!shown.next() || !Arrays.equals(all.key(), shown.key())) {
                             return Expired.SOME;
                         }
-                        if (--left < 0) {
+                        if (--remainingKeys < 0) {
                             return Expired.UNKNOWN;
                         }
                     }
@@ -187,7 +197,11 @@ public record ReadNotes(List<String> expiry, List<String> breaks) {
             return Expired.NONE;
         }
 
-        /** Only the records of versioned tables can expire. */
+        /**
+         * Returns the tables whose records can expire, which are the versioned ones.
+         *
+         * @param only the one table to consider; null for all tables
+         */
         private List<TableName> tablesWithExpiry(@Nullable TableName only, ReadPoint at) throws IOException {
             List<TableInfo> tables = only != null && searched instanceof HostedStore hosted
                     ? List.of(hosted.table(only))
@@ -209,7 +223,10 @@ public record ReadNotes(List<String> expiry, List<String> breaks) {
             return mayBePinned(at) ? KEYS_COMPARED_AT_CUT_MAX : KEYS_COMPARED_MAX;
         }
 
-        /** A member has a cut or refuses it, so it need not ask the leader again. */
+        /**
+         * Opens a snapshot for the expiry check. A server reads a cut with eventual consistency: a member either has
+         * the cut's blocks or rejects it, so a second round trip to the leader is unnecessary.
+         */
         private StoreSnapshot read(ReadPoint at) throws IOException {
             return Task.await(searched.read(mayBePinned(at) ? at.consistency(Consistency.EVENTUAL, 0) : at));
         }

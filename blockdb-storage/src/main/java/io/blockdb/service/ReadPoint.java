@@ -8,16 +8,18 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which moment to read, such as {@code ReadPoint.NOW.time(micros).only(table, key)}.
+ * Specifies the snapshot to read, and how to read it. Build one from {@link #NOW}, as in
+ * {@code ReadPoint.NOW.time(micros).only(table, key)}.
  *
- * @param consistency how current the member of a cluster must be
- * @param maxLagMillis how old the answer to a {@link Consistency#BOUNDED} read may be
- * @param cut the newest blocks to see, or null
- * @param micros the time to see, in microseconds since the Unix epoch, or null. Beside a cut, it only dates that cut
- * @param keys the only keys that will be read, or null
- * @param values receives the length of a large value before the value is read. An exception ends the read
- * @param sinceExpired whether expiry is judged at that moment instead of now
- * @param definitionsOnly whether only tables, rules and holds will be listed
+ * @param consistency the consistency level on a cluster member
+ * @param maxLagMillis the maximum staleness of a {@link Consistency#BOUNDED} read
+ * @param cut the newest visible block of each ledger; null to select by time, or to read the present
+ * @param micros the time to read at, in microseconds since the Unix epoch; null if none is given. Together with a cut,
+ *     it selects no blocks, and only sets the snapshot's time
+ * @param keys the only keys that will be read; null if any key may be read
+ * @param values receives the length in bytes of each large value before it is read, and can abort the read by throwing
+ * @param sinceExpired whether expiry is evaluated at the snapshot's time instead of now
+ * @param definitionsOnly whether only tables, constraints and legal holds will be listed
  */
 public record ReadPoint(
         Consistency consistency,
@@ -28,37 +30,39 @@ public record ReadPoint(
         IntConsumer values,
         boolean sinceExpired,
         boolean definitionsOnly) {
-    /** The present, with every write that was acknowledged before. */
+    /** A linearizable read of the current state, which sees every write acknowledged before the read. */
     public static final ReadPoint NOW =
             new ReadPoint(Consistency.LINEARIZABLE, 0, null, null, null, length -> {}, false, false);
 
-    /**
-     * Some keys of one table.
-     *
-     * @param table the table
-     * @param list the keys
-     */
+    /** The keys to which a read is restricted, all in one table. */
     public record Keys(TableName table, List<byte[]> list) {}
 
-    /** The same moment with another consistency. */
+    /** Returns a copy with another consistency level, and the maximum staleness for a bounded read. */
     public ReadPoint consistency(Consistency wanted, long lagMillis) {
         return new ReadPoint(wanted, lagMillis, cut, micros, keys, values, sinceExpired, definitionsOnly);
     }
 
-    /** The moment of a cut. If only one key is read, a cut of one height means the ledger of that key. */
+    /**
+     * Returns a copy that reads at the given block heights. If only one key is read, a cut with a single height refers
+     * to that key's shard.
+     */
     public ReadPoint cut(Cut heights) {
         return new ReadPoint(consistency, maxLagMillis, heights, null, keys, values, sinceExpired, definitionsOnly);
     }
 
-    /** The moment after the last blocks that are not later than a time. */
+    /**
+     * Returns a copy that reads the state at a time, given in microseconds since the Unix epoch. Blocks with that
+     * timestamp or an earlier one are visible.
+     */
     public ReadPoint time(long time) {
         return new ReadPoint(consistency, maxLagMillis, null, time, keys, values, sinceExpired, definitionsOnly);
     }
 
     /**
-     * The moment of a time, or of the end of a date in UTC. That of today is the present.
+     * Returns a copy that reads the state at a timestamp or, for a plain date, at the end of that day in UTC. Today's
+     * date returns this read point unchanged.
      *
-     * @throws IllegalArgumentException if the text is neither
+     * @throws IllegalArgumentException if the string is neither a timestamp nor a date
      */
     public ReadPoint time(String text, LocalDate today) {
         try {
@@ -72,52 +76,69 @@ public record ReadPoint(
         }
     }
 
-    /** A moment that is valid only for one key. With shards, only the shard of that key is asked. */
+    /**
+     * Returns a copy whose snapshot is valid only for one key. In a sharded database, only that key's shard is
+     * contacted.
+     */
     public ReadPoint only(TableName table, byte[] key) {
         return only(table, List.of(key));
     }
 
-    /** A moment that is valid only for some keys. With shards, only the shards of these keys are asked. */
+    /**
+     * Returns a copy whose snapshot is valid only for the given keys. In a sharded database, only the shards of these
+     * keys are contacted.
+     */
     public ReadPoint only(TableName table, List<byte[]> wanted) {
         return new ReadPoint(
                 consistency, maxLagMillis, cut, micros, new Keys(table, wanted), values, sinceExpired, definitionsOnly);
     }
 
     /**
-     * A moment that is valid only for listing tables, rules and holds. While a shard is away, shard 0 answers alone. It
-     * knows no sizes, and may lack tables that were never created.
+     * Returns a copy whose snapshot is valid only for listing tables, constraints and legal holds. If a shard is
+     * unavailable, the listing comes from shard 0 alone. It then has no table sizes, and may omit implicit tables,
+     * which were never explicitly created.
      */
     public ReadPoint onlyDefinitions() {
         return new ReadPoint(consistency, maxLagMillis, cut, micros, keys, values, sinceExpired, true);
     }
 
-    /** The same moment, for a caller that counts its memory. */
+    /**
+     * Returns a copy that passes the length in bytes of each large value to {@code lengths} before reading the value,
+     * so that the caller can reserve memory.
+     */
     public ReadPoint announcing(IntConsumer lengths) {
         return new ReadPoint(consistency, maxLagMillis, cut, micros, keys, lengths, sinceExpired, definitionsOnly);
     }
 
-    /** The moment of a cut, which stands for a time. With null that is the time of its newest block. */
+    /**
+     * Returns a copy that reads at the given block heights, and has {@code time} as its snapshot's time.
+     *
+     * @param time microseconds since the Unix epoch; null for the timestamp of the cut's newest block
+     */
     public ReadPoint dated(Cut heights, @Nullable Long time) {
         return new ReadPoint(consistency, maxLagMillis, heights, time, keys, values, sinceExpired, definitionsOnly);
     }
 
-    /** The same moment, with or without the entries that have expired since. The present has none. */
+    /**
+     * Returns a copy that includes or omits the entries that have expired between the snapshot's time and now. This has
+     * no effect on a read of the present.
+     */
     public ReadPoint sinceExpired(boolean shown) {
         return new ReadPoint(
                 consistency, maxLagMillis, cut, micros, keys, values, shown && !isPresent(), definitionsOnly);
     }
 
-    /** Whether it names neither a cut nor a time. */
+    /** Returns whether this reads the current state, that is, has neither a cut nor a time. */
     public boolean isPresent() {
         return cut == null && micros == null;
     }
 
-    /** Whether it names only a time. */
+    /** Returns whether this selects its snapshot by a time, without a cut. */
     public boolean isTime() {
         return cut == null && micros != null;
     }
 
-    /** The moment as the HTTP interface takes it; null for the present. */
+    /** Returns the cut, the time or both in the syntax of the HTTP API; null for the present. */
     public @Nullable String text() {
         if (cut == null) {
             return micros == null ? null : TimeText.of(micros);
@@ -126,13 +147,14 @@ public record ReadPoint(
     }
 
     /**
-     * When expiry is judged, as a number for a cursor: 0 for the present, 1 for the time of the cut, or else the time.
+     * Encodes for a pagination cursor the time at which expiry is evaluated: 0 for now, 1 for the cut's own time, and
+     * otherwise the time in microseconds since the Unix epoch.
      */
     public long expiryCode() {
         return !sinceExpired ? 0 : micros == null ? 1 : Math.max(1, micros);
     }
 
-    /** The moment of a cursor that has a cut and an {@link #expiryCode}. */
+    /** Returns a copy that resumes a paginated read, from the cut and the {@link #expiryCode} stored in its cursor. */
     public ReadPoint resumed(Cut heights, long expiryCode) {
         return dated(heights, expiryCode > 1 ? expiryCode : null).sinceExpired(expiryCode > 0);
     }

@@ -13,29 +13,30 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries whose receipts a caller may get. Members send this record to each other.
+ * A caller's permissions for receipts: the entries whose inclusion proofs the caller may obtain. Cluster members send
+ * this record to each other.
  *
- * @param author the id of the caller; empty if it has none
- * @param audits whether it may get every receipt
- * @param readsAll whether it may read all tables of clients
- * @param reads the tables that it may read otherwise
+ * @param author the caller's principal id; empty if there is none
+ * @param audits whether the caller may obtain every receipt
+ * @param readsAll whether the caller may read all user tables
+ * @param reads the tables that the caller may read if {@code readsAll} is false
  */
 public record ReceiptRights(String author, boolean audits, boolean readsAll, List<TableName> reads) {
-    /** The rights of somebody who has the directory. */
+    /** Unrestricted permissions, for a caller with direct access to the data directory. */
     public static final ReceiptRights ALL = new ReceiptRights("", true, true, List.of());
 
-    /** The table of erasures, whose values have their reasons. */
+    /** The system table that records erasures. Its values contain the reasons for them. */
     public static final TableName ERASURES = SystemTables.ERASURES;
 
-    /** These have the name of a table as their key. */
+    /** The system tables whose keys are the names of the tables that they describe. */
     private static final List<TableName> ABOUT_TABLES = List.of(SystemTables.TABLES, SystemTables.STATE);
 
     /**
-     * Whether the caller may get the receipt of an entry. A reader of a table also gets those of the system entries
-     * that say something about that table: its policy, its roots, its totals, and its erasures. Every verifier needs
-     * the layout.
+     * Returns whether the caller may obtain the receipt of an entry. Permission to read a table also covers the system
+     * entries about that table: its policy, state roots, totals and erasures. The shard layout is visible to everyone,
+     * because every verifier needs it.
      *
-     * @param erasure the value of the entry, if it is an erasure
+     * @param erasure the entry's value if the entry is in {@code _erasures}; otherwise null
      */
     public boolean sees(TableName table, byte[] key, byte @Nullable [] erasure) throws IOException {
         if (audits || table.equals(ShardLayout.TABLE)) {

@@ -5,22 +5,26 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * How the changes of one table and period have reached the ledger. Times are microseconds since the Unix epoch.
+ * Describes how completely the ledger has recorded one table's changes in a period: their source, the watermark and the
+ * recording gaps. Times are in microseconds since the Unix epoch.
  *
- * @param source where the changes were made
- * @param loaded when the table's initial load ended, or its first change was relayed; otherwise 0. A period without a
- *     start begins there
- * @param reached the ledger has the source's changes up to this time, apart from the breaks. It is never after the
- *     period's end. 0 if there is no source, or no record of that time
- * @param breaks those that touch the period, by their beginning
+ * @param source where the changes were originally made
+ * @param loaded when the table's initial load ended, or its first change was relayed; 0 if neither has happened. A
+ *     period without a start begins at this time
+ * @param reached the watermark: the ledger has the source's changes up to this time, except for the gaps. It is never
+ *     after the period's end. 0 if there is no external source, or no recorded watermark
+ * @param breaks the recording gaps that overlap the period, sorted by start
  */
 public record Recording(Source source, long loaded, long reached, List<Span> breaks) {
-    /** A sentence for each break. */
+    /** Returns a warning sentence for each recording gap, without duplicates. */
     public List<String> warnings() {
         return breaks.stream().map(Span::sentence).distinct().toList();
     }
 
-    /** The time of the last event at which a ledger may have lost blocks; 0 if the period has none. */
+    /**
+     * Returns the time of the latest event, such as a restore, in which a ledger may have lost blocks; 0 if the period
+     * has none.
+     */
     public long lastLoss() {
         return breaks.stream()
                 .filter(span -> span.kind.isLoss())
@@ -29,13 +33,13 @@ public record Recording(Source source, long loaded, long reached, List<Span> bre
                 .orElse(0);
     }
 
-    /** Where the changes of a table are made. */
+    /** The system in which a table's changes originate. */
     public enum Source {
-        /** In the ledger itself. */
+        /** Clients write directly to the ledger. */
         DIRECT,
-        /** In a database that a follower reads. */
+        /** The PostgreSQL connector captures the changes from another database. */
         POSTGRESQL,
-        /** In a database whose outbox a relay moves. */
+        /** A relay moves the changes from an application's outbox table. */
         OUTBOX;
 
         @Override
@@ -44,7 +48,7 @@ public record Recording(Source source, long loaded, long reached, List<Span> bre
         }
     }
 
-    /** Why something may be missing. Records and files have the name in lower case. */
+    /** The cause of a recording gap. Stored records and files spell the constant's name in lower case. */
     public enum Kind {
         LOAD("the initial load was not complete"),
         GAP("the log of the source has a gap"),
@@ -67,7 +71,7 @@ public record Recording(Source source, long loaded, long reached, List<Span> bre
             return this == RESTORED || this == RECOVERED || this == REPAIRED || this == CHOSEN;
         }
 
-        /** The reason in words. */
+        /** Returns the cause as a clause for a warning message. */
         public String cause() {
             return cause;
         }
@@ -79,20 +83,23 @@ public record Recording(Source source, long loaded, long reached, List<Span> bre
     }
 
     /**
-     * A break. It has only times and a fixed word, so each reader of the table may see it.
+     * A recording gap: an interval in which changes or their authors may be missing. It contains only times, in
+     * microseconds since the Unix epoch, and a fixed cause, so anyone who may read the table may see it.
      *
-     * @param kind its reason
-     * @param from the last time before it; 0 if it has no beginning
-     * @param until its end; 0 if it lasts
-     * @param noticed when the database learnt of it. An older answer cannot name it
+     * @param kind the cause of the gap
+     * @param from the start of the gap, exclusive; 0 if it has no start
+     * @param until the end of the gap; 0 if it is ongoing
+     * @param noticed when the database detected the gap. A result produced earlier cannot mention it
      */
     public record Span(Kind kind, long from, long until, long noticed) {
-        /** Whether it has no end yet. */
+        /** Returns whether this gap is still ongoing. */
         public boolean lasts() {
             return until == 0;
         }
 
-        /** The same break with an end. */
+        /**
+         * Returns a copy of this gap that ends at {@code time}, but no earlier than one microsecond after its start.
+         */
         public Span endedAt(long time) {
             return new Span(kind, from, Math.max(from + 1, time), noticed);
         }
@@ -101,15 +108,19 @@ public record Recording(Source source, long loaded, long reached, List<Span> bre
             return from < end && (lasts() || until > start);
         }
 
-        /** The warning for people. */
+        /** Returns the warning that users see for this gap. */
         public String sentence() {
             return sentence("");
         }
 
-        /** The times are rounded outwards to seconds. */
-        String sentence(String place) {
+        /**
+         * Returns the warning for this gap, with its times rounded outwards to whole seconds.
+         *
+         * @param location a phrase such as {@code " in shard 2"}, or an empty string
+         */
+        String sentence(String location) {
             return (kind == Kind.UNAUTHENTICATED ? "Authors" : "Changes") + " may be missing"
-                    + place
+                    + location
                     + (from == 0 ? "" : (lasts() ? " since " : " from ") + second(from))
                     + (lasts() ? "" : " until " + second(until + 999_999))
                     + ": " + kind.cause + ".";

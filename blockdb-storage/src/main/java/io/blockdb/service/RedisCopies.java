@@ -3,16 +3,19 @@ package io.blockdb.service;
 import io.blockdb.base.TableName;
 import io.blockdb.db.erasure.ErasureWarnings;
 
-/** Lets a server word its warnings about copies of a Redis value as the engine does. */
+/**
+ * Exposes to the server the storage engine's warnings about copies of an erased Redis value, so that both use the same
+ * wording.
+ */
 public final class RedisCopies {
     private RedisCopies() {}
 
-    /** Whether the Redis protocol keeps its keys in a table. */
+    /** Returns whether a table is one in which the Redis protocol stores its keys. */
     public static boolean arePossibleIn(TableName table) {
         return ErasureWarnings.isOfRedis(table);
     }
 
-    /** Says that an entry of another key may have an erased value. */
+    /** Returns the warning that another key may have received a copy of the erased value through a {@code RENAME}. */
     public static String warning(byte[] key) {
         return ErasureWarnings.ofRenamed(key, -1);
     }

@@ -6,34 +6,45 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One ledger in this process. For an embedded database that is {@code () -> database}. A server also waits for its
- * cluster, watches its disk, and may open the database again.
+ * Gives a store access to one ledger in this process. For an embedded database, {@code () -> database} is enough. A
+ * server's implementation also waits for its cluster, checks the free disk space, and may reopen the database.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 @FunctionalInterface
 public interface Replica {
-    /** The database, which may be another one with each call. */
+    /**
+     * Returns the open database. Successive calls may return different instances, because the database can be reopened.
+     */
     BlockDb database() throws IOException;
 
     /**
-     * Completes once a read here is as current as asked.
+     * Returns a future that completes once this replica is up to date enough for a read at the given consistency level.
      *
-     * @param maxLagMillis how old the answer to a {@link Consistency#BOUNDED} read may be
+     * @param maxLagMillis the maximum staleness of a {@link Consistency#BOUNDED} read
      */
     default CompletableFuture<Void> awaitCurrent(Consistency consistency, long maxLagMillis) throws IOException {
         return CompletableFuture.completedFuture(null);
     }
 
-    /** The principals who write to this ledger. With shards, they are in the first one. */
+    /**
+     * Returns the principals of the database that this ledger belongs to. In a sharded database, they are stored in
+     * shard 0.
+     */
     default Principals principals() throws IOException {
         return database().principals();
     }
 
-    /** Fails if new entries are not wanted, although the database would still take them. */
+    /**
+     * Throws if the host currently rejects new entries that the storage engine itself would still accept, for example
+     * because disk space is low.
+     */
     default void checkRoom() throws IOException {}
 
-    /** Called after each failed write to a database. Returns the failure that the writer gets. */
+    /**
+     * Reports a failed write to this replica, and returns the exception to pass on to the writer. Called after each
+     * failed write.
+     */
     default Throwable failed(BlockDb written, Throwable failure) {
         return failure;
     }

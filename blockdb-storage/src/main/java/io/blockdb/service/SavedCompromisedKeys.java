@@ -19,7 +19,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Thefts that are kept beside the {@link SavedKeys}, because a backup may be older than they are.
+ * A set of key compromise reports that the operator stores beside the {@link SavedKeys}. They are kept outside the
+ * ledger because a restored backup may predate them.
  *
  * <p>Threading: immutable.
  */
@@ -37,38 +38,44 @@ public final class SavedCompromisedKeys {
         }
     }
 
-    /** The thefts that a key list names. */
+    /** Returns the compromises that a key list records. */
     public static SavedCompromisedKeys of(KeyList list) {
         return new SavedCompromisedKeys(list.keys());
     }
 
-    /** As {@link CompromisedKeyFiles#read}, for the places of {@link SavedKeys#read}. */
-    public static SavedCompromisedKeys read(List<Path> places) throws IOException {
+    /**
+     * Reads the compromises from the same files and directories that {@link SavedKeys#read} takes. See
+     * {@link CompromisedKeyFiles#read}.
+     */
+    public static SavedCompromisedKeys read(List<Path> locations) throws IOException {
         List<KeyList.Key> keys = new ArrayList<>();
-        for (Path place : places) {
-            keys.addAll(FILES.read(place));
+        for (Path location : locations) {
+            keys.addAll(FILES.read(location));
         }
         return new SavedCompromisedKeys(keys);
     }
 
-    /** As {@link CompromisedKeyFiles#write}. */
+    /**
+     * Writes a compromised key's {@code .stolen} file to a directory, and returns its path. See
+     * {@link CompromisedKeyFiles#write}.
+     */
     public static Path saveTo(Path folder, VerifierKey key, KeyEnd end) throws IOException {
         return FILES.write(folder, key, end);
     }
 
-    /** Whether a key is among these. */
+    /** Returns whether this set reports a key as compromised. */
     public boolean has(VerifierKey key) {
         return ends.containsKey(key);
     }
 
     /**
-     * Stores the thefts that a ledger lacks, with {@link CompromisedKeyFiles#storeInLedger}. Returns the ids of their
-     * keys.
+     * Records in a closed data directory the compromises of its own keys that its ledger lacks, and returns the ids of
+     * those keys. See {@link CompromisedKeyFiles#storeInLedger}.
      */
     public Set<String> loadInto(Path directory) throws IOException {
         Map<String, KeyEnd> lacking = ends.isEmpty() ? Map.of() : lackingIn(directory);
-        for (Map.Entry<String, KeyEnd> theft : lacking.entrySet()) {
-            FILES.storeInLedger(directory, theft.getKey(), theft.getValue());
+        for (Map.Entry<String, KeyEnd> compromise : lacking.entrySet()) {
+            FILES.storeInLedger(directory, compromise.getKey(), compromise.getValue());
         }
         return lacking.keySet();
     }
@@ -79,10 +86,10 @@ public final class SavedCompromisedKeys {
             Map<String, KeyEnd> effective = db.stolenKeys();
             Map<String, KeyEnd> lacking = new TreeMap<>();
             ends.forEach((key, end) -> {
-                // After a restore, a key can end earlier than any of its breaks says.
+                // After a restore, a key's effective end can be earlier than any recorded report says, so check both.
                 boolean known = end.equals(effective.get(key.keyId()))
                         || CompromisedKeys.of(key.keyId(), breaks).stream()
-                                .anyMatch(theft -> theft.blocks() <= end.size());
+                                .anyMatch(compromise -> compromise.blocks() <= end.size());
                 if (!known
                         && Objects.equals(key.origin().ledgerId(), db.engine().ledgerId())) {
                     lacking.put(key.keyId(), end);

@@ -14,8 +14,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Private keys on their way between a data directory and the place where the operator keeps them. A key is known by its
- * content, so the keys of all shards fit into one folder, under any names.
+ * A set of private signing keys, for copying between a data directory and the operator's own key storage. Keys are
+ * identified by their content, so one directory can hold the keys of all shards, under any file names.
  *
  * <p>Threading: immutable.
  */
@@ -27,19 +27,23 @@ public final class SavedKeys {
     }
 
     /**
-     * Reads key files, and the files of folders. A folder may have other files too, such as an anchor.
+     * Reads private keys from key files and from directories of key files. Other files in a directory, such as
+     * {@code ANCHOR}, are ignored.
      *
-     * @throws CannotSignException if a file that was named is no key
+     * @throws CannotSignException if an explicitly named file is not a key
      */
-    public static SavedKeys read(List<Path> places) throws IOException {
+    public static SavedKeys read(List<Path> locations) throws IOException {
         List<SigningKey> keys = new ArrayList<>();
-        for (Path place : places) {
-            keys.addAll(folder(place).readAll());
+        for (Path location : locations) {
+            keys.addAll(folder(location).readAll());
         }
         return new SavedKeys(keys);
     }
 
-    /** The keys in the directory of a ledger. They can be read while its server runs. */
+    /**
+     * Reads those of a ledger's private keys that are in its data directory. This works while a server has the
+     * directory open.
+     */
     public static SavedKeys inLedger(Path directory, List<LedgerKey> ofLedger) throws IOException {
         KeyFiles files = KeyFiles.in(directory, Options.defaults());
         List<SigningKey> keys = new ArrayList<>();
@@ -56,7 +60,7 @@ public final class SavedKeys {
         return KeyFiles.at(folder, Options.defaults());
     }
 
-    /** Whether the private side of a key is among these. */
+    /** Returns whether this set contains the private key for a ledger's public key. */
     public boolean has(LedgerKey key) {
         return find(key.key()) != null;
     }
@@ -69,15 +73,19 @@ public final class SavedKeys {
     }
 
     /**
-     * Writes one of these keys to a folder, unless it is there. It never replaces another key.
+     * Writes one of these private keys to a directory, unless it is already there. Fails rather than overwrite a
+     * different key.
      *
-     * @return its file
+     * @return the key's file
      */
     public Path saveTo(Path folder, LedgerKey key) throws IOException {
         return write(folder(folder), key, false);
     }
 
-    /** Writes one of these keys to the directory of its ledger. A running server uses it at once. */
+    /**
+     * Writes one of these private keys to its ledger's data directory, and returns the key's file. A running server
+     * uses the key immediately.
+     */
     public Path loadInto(Path directory, LedgerKey key) throws IOException {
         return write(KeyFiles.in(directory, Options.defaults()), key, true);
     }
@@ -88,11 +96,11 @@ public final class SavedKeys {
             throw new IllegalArgumentException("key " + key.key().keyId() + " is not among the saved keys");
         }
         Path file = files.path(key.key().keyId());
-        SigningKey there = files.readIfKey(file);
-        if (there != null && new SavedKeys(List.of(there)).has(key)) {
+        SigningKey existing = files.readIfKey(file);
+        if (existing != null && new SavedKeys(List.of(existing)).has(key)) {
             return file;
         }
-        if (there != null && !replacesOther) {
+        if (existing != null && !replacesOther) {
             throw new IOException(file + " contains another key than its name says. Rename it, and repeat the command");
         }
         files.createFolder();

@@ -4,25 +4,28 @@ import java.io.Closeable;
 import java.io.IOException;
 
 /**
- * The keys of a {@link StoreScan}, in its order. Begins before the first key.
+ * Iterates over the keys of a {@link StoreScan}, in the scan's order. The cursor starts before the first key.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public interface ScanCursor extends Closeable {
-    /** Moves to the next key; false at the end. The other methods need a true result. */
+    /**
+     * Advances to the next key, and returns false if there is none. The other accessors are valid only after this has
+     * returned true.
+     */
     boolean next() throws IOException;
 
-    /** The key. */
+    /** Returns the current key. */
     byte[] key() throws IOException;
 
-    /** Sequence of the key's newest entry; -1 if a transaction has yet to commit it. */
+    /** Returns the sequence of the current key's newest entry; -1 for a transaction's own uncommitted write. */
     long sequence() throws IOException;
 
-    /** When the key expires, as {@link io.blockdb.db.Revision#expiresAt}. */
+    /** Returns the current key's expiry time, in microseconds since the Unix epoch; 0 if it does not expire. */
     default long expiresAt() throws IOException {
         return entry().revision().expiresAt();
     }
 
-    /** The key's newest entry. Not for {@link EntryDetail#KEY}. */
+    /** Returns the current key's newest entry. Must not be called if the scan uses {@link EntryDetail#KEY}. */
     Entry entry() throws IOException;
 }

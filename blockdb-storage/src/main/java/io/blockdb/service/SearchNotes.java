@@ -5,15 +5,16 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What a list of changes or of activity says about its own search. Only the page that passes a left-out entry warns of
- * it, so keep the warnings of all pages.
+ * Describes the search behind one page of a diff or activity log, and warns of its limits. A warning about an omitted
+ * entry appears only on the page that skips the entry, so collect the warnings of all pages.
  *
- * @param authors the authors that were asked for, and the same with ids in place of names. A server does not send them
- * @param searched what was searched, in sentences; empty if a server of 0.3.0 has answered
- * @param warnings what could not be searched, so that an empty list is no all-clear
+ * @param authors the requested authors, plus their forms with principal ids in place of names. A server does not send
+ *     this list
+ * @param searched sentences that describe what was searched; empty in a response from a server of release 0.3.0
+ * @param warnings what could not be searched, so that an empty result is not mistaken for an absence of changes
  */
 public record SearchNotes(List<String> authors, String searched, List<String> warnings) {
-    /** The same notes with further warnings. */
+    /** Returns a copy with more warnings appended, without duplicates. */
     public SearchNotes with(List<String> more) {
         return new SearchNotes(
                 authors,
@@ -21,7 +22,10 @@ public record SearchNotes(List<String> authors, String searched, List<String> wa
                 Stream.concat(warnings.stream(), more.stream()).distinct().toList());
     }
 
-    /** The warnings of left-out entries of several users or references. */
+    /**
+     * Returns only the warnings about entries that a filter omitted although they may match, because each is attributed
+     * to several users or references.
+     */
     public List<String> leftOut() {
         return warnings.stream()
                 .filter(each -> each.startsWith(JointAuthors.WARNING_START))

@@ -5,15 +5,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page of a search. Large values are read only when they are asked for.
+ * One page of the results of a query by content. Large values are read lazily, through {@link Hit#entry}.
  *
- * @param hits the entries, in order; none if they were only counted
- * @param next where the search continues, or null if it is complete
- * @param count the number of all entries, if they were only counted
- * @param examined how many entries were read
- * @param index the name of the index that was used, or null
- * @param gaps the fields that could not be read in some entries
- * @param groups the groups in place of the entries, if the query has groups
+ * @param hits the matching entries, in the query's order; empty if the query only counts or aggregates
+ * @param next the position at which the search continues; null if this is the last page
+ * @param count the total number of matches, if the query only counts or aggregates
+ * @param examined the number of entries that were read for this page
+ * @param index the name of the secondary index that was used; null for a table scan
+ * @param gaps the query's fields that were missing or unreadable in some entries
+ * @param groups the groups that replace the hits if the query aggregates
  */
 public record SearchResultPage(
         List<Hit> hits,
@@ -23,18 +23,21 @@ public record SearchResultPage(
         @Nullable String index,
         List<Hits.Gap> gaps,
         List<Hits.Group> groups) {
-    /** A page of entries, with everything else that an answer of the engine has. */
+    /**
+     * Creates a page with the given hits and next position, and copies all other fields from the storage engine's
+     * result.
+     */
     public SearchResultPage(List<Hit> hits, byte @Nullable [] next, Hits rest) {
         this(hits, next, rest.count(), rest.examined(), rest.index(), rest.gaps(), rest.groups());
     }
 
     /**
-     * An entry that was found.
+     * An entry that matches the query.
      *
-     * @param key its key
-     * @param sequence its sequence
-     * @param position where the same query continues behind it
-     * @param entry reads it. Not for {@link EntryDetail#KEY}
+     * @param key the entry's key
+     * @param sequence the entry's sequence
+     * @param position the position from which the same query continues after this entry
+     * @param entry reads the full entry. Must not be run if the search uses {@link EntryDetail#KEY}
      */
     public record Hit(byte[] key, long sequence, byte[] position, Task<Entry> entry) {}
 }

@@ -36,39 +36,46 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what followers and relays say about their tables. docs/internals/formats.md has these records. Clients write
- * them, so any value may be malformed, and then says nothing.
+ * Reads and encodes the records in which PostgreSQL connectors and outbox relays store their watermarks and recording
+ * gaps. docs/internals/formats.md specifies these records. Clients write them, so any value may be malformed, and is
+ * then read as empty.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class SourceRecords {
-    /** With a table's name, the key of its breaks in a follower's table of positions. */
+    /** The key prefix for a table's recording gaps in a connector's position table. The table's name follows. */
     public static final String BREAKS_PREFIX = "breaks/";
 
-    /** With a table's name, it begins the key by which a follower or a relay says that it writes that table. */
+    /**
+     * The key prefix of the records with which a connector or a relay declares that it writes a table. The table's name
+     * follows.
+     */
     public static final String TABLE_PREFIX = "table/";
 
-    /** With a source's id, it begins the keys of the times that its relays have reached. */
+    /** The key prefix for the watermarks that relays record. The source database's id follows. */
     public static final String REACHED_PREFIX = "reached/";
 
-    /** It begins the keys by which a relay says that the ledger has lost blocks. */
+    /** The key prefix of the records with which a relay reports that the ledger has lost blocks. */
     public static final String LOSS_PREFIX = "lost/";
 
     /**
-     * After a source's id in the key of a table, it says that the table has {@link RelayPeriod}s. Release 0.5.0 does
-     * not read those. It takes the suffix for a part of the id, finds no reached time, and so never calls the table
-     * unbroken.
+     * The suffix of the source id in a relay's {@link #TABLE_PREFIX} key that marks a table with {@link RelayPeriod}
+     * records. Release 0.5.0 does not read those records. It takes the suffix as part of the id, finds no watermark,
+     * and so never reports the table as free of gaps.
      */
     public static final String ROWS_SUFFIX = "+rows";
 
-    /** After the key of a reached time, it says that the source has had no change since. */
+    /**
+     * The suffix with which an operator marks a watermark key as final: the source is retired, and has had no change
+     * since.
+     */
     private static final String LAST_SUFFIX = "/last";
 
     private static final JsonFactory JSON = new JsonFactory();
     private static final int PAGE_REVISIONS = 100;
     private static final int PAGE_BYTES = 1 << 20;
 
-    /** These bound the memory for a foreign value. */
+    /** This limit and the next bound the memory needed to parse an untrusted JSON value. */
     private static final int FIELDS_MAX = 50_000;
 
     private static final int PATH_LENGTH_MAX = 32;
@@ -79,30 +86,37 @@ public final class SourceRecords {
     private final @Nullable TableName only;
 
     /**
-     * A period that a relay records for a table of SQL rows: a gap, or a comparison of all rows. Its times are in its
-     * key, in microseconds of a fixed width. So the keys sort by time, and a reader can skip the many gaps that share a
-     * start.
+     * An interval that a relay records for a table of SQL rows: either a recording gap, or a comparison of all rows
+     * with the ledger. Both times are in the record's key, as fixed-width microseconds since the Unix epoch. The keys
+     * therefore sort by time, and a reader can skip the many gaps that share a start.
      */
     public record RelayPeriod(long from, long until) {
-        /** With a table's name, it begins the keys of the periods in which rows have changed unseen. */
+        /** The key prefix for intervals in which rows changed without being recorded. The table's name follows. */
         public static final String GAP_PREFIX = "gap/";
 
-        /** With a table's name, it begins the keys of the comparisons. The first one is the initial load. */
+        /**
+         * The key prefix for comparisons of all rows with the ledger. The table's name follows. A table's first
+         * comparison is its initial load.
+         */
         public static final String COMPARED_PREFIX = "compared/";
 
         private static final Pattern AFTER_TABLE = Pattern.compile("([0-9]{17})/([0-9]{17})/[^/]*");
 
-        /** The period between two times. */
+        /** Returns the period between two instants. */
         public static RelayPeriod between(Instant from, Instant until) {
             return since(ChronoUnit.MICROS.between(Instant.EPOCH, from), until);
         }
 
-        /** The same with a start in microseconds. */
+        /** Returns the period from {@code from}, in microseconds since the Unix epoch, to {@code until}. */
         public static RelayPeriod since(long from, Instant until) {
             return new RelayPeriod(from, ChronoUnit.MICROS.between(Instant.EPOCH, until));
         }
 
-        /** @param rest what follows the table's name and its slash in a key */
+        /**
+         * Parses the period in a record's key. The result is empty if the key is malformed.
+         *
+         * @param rest the part of the key after the table's name and its slash
+         */
         public static Optional<RelayPeriod> parse(String rest) {
             Matcher times = AFTER_TABLE.matcher(rest);
             return times.matches()
@@ -110,21 +124,30 @@ public final class SourceRecords {
                     : Optional.empty();
         }
 
-        /** @param id that of the outbox row, which makes the key unique */
+        /**
+         * Returns the key of the record that stores this period for a table.
+         *
+         * @param prefix {@link #GAP_PREFIX} or {@link #COMPARED_PREFIX}
+         * @param id the id of the outbox row, which makes the key unique
+         */
         public String key(String prefix, String table, String id) {
             return String.format(Locale.ROOT, "%s%s/%017d/%017d/%s", prefix, table, from, until, id);
         }
 
-        /** The times for people. */
+        /** Returns the start and end as human-readable timestamps, under the names {@code from} and {@code until}. */
         public Map<String, String> fields() {
             return Map.of("from", TimeText.of(from), "until", TimeText.of(until));
         }
     }
 
     /**
-     * @param present has the breaks, because most are noticed after their time
-     * @param end has the reached times; empty if the period ends before the first block
-     * @param only null for all tables
+     * Creates a reader for one period.
+     *
+     * @param present current snapshots, from which the recording gaps are read, because most gaps are detected after
+     *     they end
+     * @param end snapshots at the period's end, from which the watermarks are read; empty if the period ends before the
+     *     first block
+     * @param only the one table to report on; null for all tables
      */
     SourceRecords(List<StoreSnapshot> present, List<StoreSnapshot> end, @Nullable TableName only) {
         this.present = present;
@@ -132,7 +155,7 @@ public final class SourceRecords {
         this.only = only;
     }
 
-    /** The value of a follower's record of breaks. */
+    /** Encodes a table's recording gaps as the JSON value that a connector stores. */
     public static byte[] encodeBreaks(List<Span> breaks) {
         return SystemTables.json(json -> {
             json.writeArrayFieldStart("breaks");
@@ -147,7 +170,12 @@ public final class SourceRecords {
         });
     }
 
-    /** The breaks of such a value, oldest first. A kind of a later release counts as a gap. */
+    /**
+     * Decodes a value of {@link #encodeBreaks}, oldest gap first. A kind that only a later release defines is read as
+     * {@link Kind#GAP}.
+     *
+     * @param noticed the detection time to give to each gap, in microseconds since the Unix epoch
+     */
     public static List<Span> decodeBreaks(byte @Nullable [] value, long noticed) {
         Map<String, String> fields = fields(value);
         List<Span> breaks = new ArrayList<>();
@@ -162,12 +190,18 @@ public final class SourceRecords {
         return breaks;
     }
 
-    /** The time in a relay's record of a table or of a reached time; 0 if it has none. */
+    /**
+     * Returns the time in a relay's table record or watermark record, in microseconds since the Unix epoch; 0 if the
+     * value has none.
+     */
     public static long decodeTime(byte @Nullable [] value) {
         return number(fields(value), "/micros");
     }
 
-    /** The value of a relay's record of a loss. People read and write it too, so it has the times as text. */
+    /**
+     * Encodes the value with which a relay records a loss of ledger blocks. People also read and write these records,
+     * so the times are ISO 8601 strings.
+     */
     public static byte[] encodeLoss(Instant from, Instant until) {
         return SystemTables.json(json -> {
             json.writeStringField("from", from.toString());
@@ -175,17 +209,21 @@ public final class SourceRecords {
         });
     }
 
-    /** The losses that relays have noticed. A record without readable times covers everything before it. */
+    /**
+     * Returns the losses of ledger blocks that relays have recorded. A record without valid times covers everything
+     * before its own commit.
+     */
     static List<Span> losses(List<StoreSnapshot> present) throws IOException {
         List<Span> losses = new ArrayList<>();
-        for (StoreSnapshot moment : present) {
-            try (ScanCursor records = moment.scan(
+        for (StoreSnapshot snapshot : present) {
+            try (ScanCursor records = snapshot.scan(
                     StoreScan.of(Bookkeeping.TABLE_OF_RELAY, KeyRange.prefix(bytes(LOSS_PREFIX)), EntryDetail.PLACE))) {
                 while (records.next()) {
                     Entry entry = records.entry();
                     Map<String, String> fields = fields(entry.revision().value());
                     long noticed = entry.requirePlace().timestamp();
-                    // Whatever the relay's clock says, the loss came before its record.
+                    // Clamp the times to the record's block timestamp: the loss preceded its record, even if the
+                    // relay's clock is ahead.
                     long from = Math.min(noticed - 1, time(fields, "/from", 0));
                     losses.add(new Span(Kind.RESTORED, from, 0, noticed)
                             .endedAt(Math.min(noticed, time(fields, "/until", noticed))));
@@ -203,20 +241,27 @@ public final class SourceRecords {
         }
     }
 
-    /** The tables of one follower, each with its breaks of all times. */
+    /**
+     * Returns, by table name, the watermark and all recording gaps of the tables that one PostgreSQL connector
+     * captures. The gaps are not restricted to a period.
+     *
+     * @param positions the connector's position table
+     */
     Map<String, Recording> ofFollower(TableName positions) throws IOException {
         Map<String, List<Span>> tables = breaksIn(positions);
         if (number(get(present, positions, "position"), "/reached") == 0) {
-            // It may be of an older release, which records no breaks.
+            // A connector without a watermark may be of an older release, which records no gaps, so its tables are
+            // unconfirmed.
             for (String table : tablesOf(positions)) {
                 tables.computeIfAbsent(table, unused -> new ArrayList<>()).add(UNCONFIRMED);
             }
         }
         Map<String, String> position = get(end, positions, "position");
-        long reached = number(position, position.containsKey("/reached") ? "/reached" : "/latest");
+        long watermark = number(position, position.containsKey("/reached") ? "/reached" : "/latest");
         Map<String, Recording> found = new TreeMap<>();
         for (Map.Entry<String, List<Span>> table : tables.entrySet()) {
-            // The rows that a migration has rewritten arrive only with the table's comparison.
+            // While a table is in doubt, its watermark stays at the start of the doubt. Rows that a schema migration
+            // has rewritten arrive only once the table is compared with the ledger.
             long doubted = position.containsKey("/doubts")
                     ? number(get(end, positions, TABLE_PREFIX + table.getKey()), "/doubt/since")
                     : 0;
@@ -226,15 +271,16 @@ public final class SourceRecords {
                     new Recording(
                             Source.POSTGRESQL,
                             first.kind() == Kind.LOAD ? first.until() : 0,
-                            doubted == 0 ? reached : Math.min(reached, doubted),
+                            doubted == 0 ? watermark : Math.min(watermark, doubted),
                             table.getValue()));
         }
         return found;
     }
 
     /**
-     * One table gets the breaks of all revisions, so that no later write hides one. For all tables that would cost too
-     * much.
+     * Returns a connector's recording gaps by table name. For a single table, this merges all revisions of its record,
+     * so that a later write cannot hide a gap. For all tables that would be too expensive, so only the newest revisions
+     * are read.
      */
     private Map<String, List<Span>> breaksIn(TableName positions) throws IOException {
         Map<String, List<Span>> tables = new TreeMap<>();
@@ -242,10 +288,10 @@ public final class SourceRecords {
             scan(positions, BREAKS_PREFIX, "", (table, value) -> tables.put(table, decodeBreaks(value, 0)));
         } else {
             Map<String, Span> all = new LinkedHashMap<>();
-            for (StoreSnapshot moment : present) {
+            for (StoreSnapshot snapshot : present) {
                 for (long next = 0; next >= 0; ) {
                     StoreSnapshot.History page =
-                            moment.history(positions, bytes(BREAKS_PREFIX + only), next, PAGE_REVISIONS, PAGE_BYTES);
+                            snapshot.history(positions, bytes(BREAKS_PREFIX + only), next, PAGE_REVISIONS, PAGE_BYTES);
                     page.revisions().stream()
                             .flatMap(entry ->
                                     decodeBreaks(
@@ -262,7 +308,7 @@ public final class SourceRecords {
         return tables;
     }
 
-    /** A break can end or grow, but never shrink. */
+    /** Merges two records of the same gap. A gap can end or grow, but never shrinks. */
     private static Span revised(Span older, Span newer) {
         return new Span(older.kind(), older.from(), Math.max(older.until(), newer.until()), older.noticed());
     }
@@ -276,16 +322,19 @@ public final class SourceRecords {
                 names.add(text);
             }
         });
-        names.removeIf(name -> !isAsked(name));
+        names.removeIf(name -> !isRequested(name));
         return names;
     }
 
-    /** The relayed tables. Of a table's sources, the one that is furthest behind counts. */
+    /**
+     * Returns, by table name, the watermark and all recording gaps of the tables that outbox relays write. A table with
+     * several source databases gets the oldest of their watermarks.
+     */
     Map<String, Recording> ofRelays() throws IOException {
         Map<String, Map<String, Long>> tables = new TreeMap<>();
         scan(Bookkeeping.TABLE_OF_RELAY, TABLE_PREFIX, only == null ? "" : only + "/", (key, value) -> {
             int slash = key.lastIndexOf('/');
-            if (slash > 0 && isAsked(key.substring(0, slash))) {
+            if (slash > 0 && isRequested(key.substring(0, slash))) {
                 tables.computeIfAbsent(key.substring(0, slash), unused -> new HashMap<>())
                         .put(key.substring(slash + 1), decodeTime(value));
             }
@@ -297,11 +346,16 @@ public final class SourceRecords {
         return found;
     }
 
-    /** @param sources the time of each one's first change of the table */
+    /**
+     * Combines the watermarks and recording gaps of all source databases of one relayed table.
+     *
+     * @param sources maps each source's id to the time of its first change to the table
+     */
     private Recording ofRelayed(String table, Map<String, Long> sources) throws IOException {
         long first = Collections.min(sources.values());
-        long reached = Long.MAX_VALUE;
-        // A source of rows loads a table with its first comparison, and any other source with its first change.
+        long watermark = Long.MAX_VALUE;
+        // For a source of SQL rows, the initial load ends with the first comparison. For any other source, it ends with
+        // the first change.
         long loaded = Long.MAX_VALUE;
         boolean hasRows = false;
         for (Map.Entry<String, Long> source : sources.entrySet()) {
@@ -312,9 +366,9 @@ public final class SourceRecords {
             } else {
                 loaded = Math.min(loaded, source.getValue());
             }
-            // A later source holds nothing back before its first change.
+            // A source that started after the first one does not hold the watermark back before its own first change.
             long begun = source.getValue() == first ? 0 : source.getValue() - 1;
-            reached = Math.min(reached, Math.max(begun, reachedBy(id)));
+            watermark = Math.min(watermark, Math.max(begun, watermarkOf(id)));
         }
         loaded = hasRows ? Math.min(loaded, endOfFirstComparison(table)) : loaded;
         loaded = loaded == Long.MAX_VALUE ? 0 : loaded;
@@ -322,15 +376,18 @@ public final class SourceRecords {
         if (hasRows) {
             breaks.addAll(gapsOf(table));
         }
-        return new Recording(Source.OUTBOX, loaded, reached, breaks);
+        return new Recording(Source.OUTBOX, loaded, watermark, breaks);
     }
 
-    /** {@link Long#MAX_VALUE} if there is none. */
+    /**
+     * Returns when a relay finished the first comparison of a table's rows, in microseconds since the Unix epoch;
+     * {@link Long#MAX_VALUE} if there has been none.
+     */
     private long endOfFirstComparison(String table) throws IOException {
         String prefix = RelayPeriod.COMPARED_PREFIX + table + "/";
         long earliest = Long.MAX_VALUE;
-        for (StoreSnapshot moment : present) {
-            try (ScanCursor oldest = moment.scan(new StoreScan(
+        for (StoreSnapshot snapshot : present) {
+            try (ScanCursor oldest = snapshot.scan(new StoreScan(
                     Bookkeeping.TABLE_OF_RELAY, KeyRange.prefix(bytes(prefix)), EntryDetail.VALUE, false, false, 1))) {
                 if (oldest.next()) {
                     earliest = Math.min(
@@ -343,15 +400,15 @@ public final class SourceRecords {
     }
 
     /**
-     * The gaps that relays have found in a table. Of those with one start, only the last is read, because it covers the
-     * others.
+     * Returns the recording gaps that relays have found in a table. Of several gaps with the same start, only the
+     * longest is read, because it covers the others.
      */
     private Collection<Span> gapsOf(String table) throws IOException {
         String prefix = RelayPeriod.GAP_PREFIX + table + "/";
         Map<Long, Span> gaps = new TreeMap<>();
-        for (StoreSnapshot moment : present) {
+        for (StoreSnapshot snapshot : present) {
             for (KeyRange rest = KeyRange.prefix(bytes(prefix)); ; ) {
-                try (ScanCursor last = moment.scan(
+                try (ScanCursor last = snapshot.scan(
                         new StoreScan(Bookkeeping.TABLE_OF_RELAY, rest, EntryDetail.PLACE, true, false, 1))) {
                     if (!last.next()) {
                         break;
@@ -359,7 +416,8 @@ public final class SourceRecords {
                     byte[] next = last.key();
                     RelayPeriod gap = period(last, prefix).orElse(null);
                     if (gap != null) {
-                        // Whatever the relay's clock says, the gap includes the entry that has revealed it.
+                        // Widen the gap to include the block timestamp of its own record, in case the relay's clock is
+                        // wrong.
                         long noticed = last.entry().requirePlace().timestamp();
                         long from = Math.min(gap.from(), noticed - 1);
                         gaps.merge(
@@ -380,54 +438,56 @@ public final class SourceRecords {
     }
 
     /**
-     * A retired source looks like one whose relay is down, so only its operator can tell them apart. If the operator
-     * has called a reached time the last one, no later change is missing. A relay that records a further time undoes
-     * that.
+     * Returns a relay source's watermark at the period's end, or {@link Long#MAX_VALUE} if the source was retired at
+     * that watermark. A retired source looks like one whose relay is down, so the operator must mark its last watermark
+     * as final. A later watermark from a relay cancels that mark.
      */
-    private long reachedBy(String source) throws IOException {
-        Map.Entry<String, Long> then = newestReached(end, source);
-        String now = (end.equals(present) ? then : newestReached(present, source)).getKey();
+    private long watermarkOf(String source) throws IOException {
+        Map.Entry<String, Long> then = newestWatermark(end, source);
+        String now = (end.equals(present) ? then : newestWatermark(present, source)).getKey();
         boolean retired =
                 now.endsWith(LAST_SUFFIX) && (now.equals(then.getKey()) || now.equals(then.getKey() + LAST_SUFFIX));
         return retired ? Long.MAX_VALUE : then.getValue();
     }
 
     /**
-     * The highest key among a source's reached times, and its highest time. Without one, the start of such keys and 0.
+     * Returns the greatest of a source's watermark keys, paired with the source's newest watermark. If there is none,
+     * returns the key prefix and 0.
      */
-    private static Map.Entry<String, Long> newestReached(List<StoreSnapshot> moments, String source)
+    private static Map.Entry<String, Long> newestWatermark(List<StoreSnapshot> snapshots, String source)
             throws IOException {
         KeyRange times = KeyRange.prefix(bytes(REACHED_PREFIX + source + "/"));
         String highest = REACHED_PREFIX + source;
-        long reached = 0;
-        for (StoreSnapshot moment : moments) {
-            try (ScanCursor newest =
-                    moment.scan(new StoreScan(Bookkeeping.TABLE_OF_RELAY, times, EntryDetail.VALUE, true, false, 2))) {
-                // The operator's record has no time, and follows the one that it names.
+        long watermark = 0;
+        for (StoreSnapshot snapshot : snapshots) {
+            try (ScanCursor newest = snapshot.scan(
+                    new StoreScan(Bookkeeping.TABLE_OF_RELAY, times, EntryDetail.VALUE, true, false, 2))) {
+                // Read the last two keys: the operator's final mark has no time, and sorts directly after the watermark
+                // that it marks.
                 for (int i = 0; i < 2 && newest.next(); i++) {
                     String key = new String(newest.key(), UTF_8);
                     highest = key.compareTo(highest) > 0 ? key : highest;
-                    reached = Math.max(
-                            reached, decodeTime(newest.entry().revision().value()));
+                    watermark = Math.max(
+                            watermark, decodeTime(newest.entry().revision().value()));
                 }
             }
         }
-        return Map.entry(highest, reached);
+        return Map.entry(highest, watermark);
     }
 
-    private boolean isAsked(String table) {
+    private boolean isRequested(String table) {
         return only == null || only.toString().equals(table);
     }
 
     /**
-     * Visits the present records whose keys begin with a prefix and a start. The visitor gets each key without the
-     * prefix.
+     * Visits the current records whose keys begin with {@code prefix + start}. The visitor receives each key without
+     * {@code prefix}, and its value.
      */
     private void scan(TableName table, String prefix, String start, BiConsumer<String, byte @Nullable []> visitor)
             throws IOException {
-        for (StoreSnapshot moment : present) {
+        for (StoreSnapshot snapshot : present) {
             try (ScanCursor records =
-                    moment.scan(StoreScan.of(table, KeyRange.prefix(bytes(prefix + start)), EntryDetail.VALUE))) {
+                    snapshot.scan(StoreScan.of(table, KeyRange.prefix(bytes(prefix + start)), EntryDetail.VALUE))) {
                 while (records.next()) {
                     visitor.accept(
                             new String(records.key(), UTF_8).substring(prefix.length()),
@@ -441,10 +501,10 @@ public final class SourceRecords {
         return key.getBytes(UTF_8);
     }
 
-    private static Map<String, String> get(List<StoreSnapshot> moments, TableName table, String key)
+    private static Map<String, String> get(List<StoreSnapshot> snapshots, TableName table, String key)
             throws IOException {
-        for (StoreSnapshot moment : moments) {
-            Entry entry = moment.get(table, bytes(key), EntryDetail.VALUE);
+        for (StoreSnapshot snapshot : snapshots) {
+            Entry entry = snapshot.get(table, bytes(key), EntryDetail.VALUE);
             if (entry != null) {
                 return fields(entry.revision().value());
             }
@@ -452,7 +512,10 @@ public final class SourceRecords {
         return Map.of();
     }
 
-    /** The texts and numbers of a value's first three levels, by their JSON pointers. */
+    /**
+     * Flattens the scalars in the first three levels of a JSON value into a map from JSON pointer to string. The map is
+     * empty if the value is null or malformed.
+     */
     private static Map<String, String> fields(byte @Nullable [] value) {
         Map<String, String> fields = new HashMap<>();
         try (JsonParser in = JSON.createParser(Objects.requireNonNullElse(value, new byte[0]))) {
@@ -470,7 +533,10 @@ public final class SourceRecords {
         }
     }
 
-    /** 0 unless the field has a plausible time. */
+    /**
+     * Returns a field as a non-negative integer of up to 17 digits, which fits a time in microseconds; 0 if the field
+     * is missing or anything else.
+     */
     private static long number(Map<String, String> fields, String path) {
         String text = fields.getOrDefault(path, "");
         return text.matches("[0-9]{1,17}") ? Long.parseLong(text) : 0;

@@ -15,67 +15,77 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A database: in this process, in shards, or behind a server. {@link ErrorCode} classifies what its methods throw, and
- * what their futures fail with. A method that returns a future does not throw.
+ * The data operations of a database, whether it is local, sharded or remote: batch writes, snapshots, transactions and
+ * schema changes. {@link ErrorCode} classifies the exceptions of its methods and futures. A method that returns a
+ * future reports failures only through that future.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public interface Store {
     /**
-     * Writes a batch, whole or not at all. The future completes once the batch is durable.
+     * Writes a batch atomically. The future completes once the batch is durable.
      *
-     * @param answers completes the future, and runs what has to wait
+     * @param callbackExecutor completes the future, and continues the write after any wait
      */
-    CompletableFuture<WriteResult> write(WriteBatch batch, Executor answers);
+    CompletableFuture<WriteResult> write(WriteBatch batch, Executor callbackExecutor);
 
     /**
-     * Waits until the database is as current as asked, and fixes what will be read. The future fails with a {@link
-     * NoSuchMomentException} if there is no such moment; with shards the first read may find that out instead.
+     * Opens a snapshot, once the replica meets the read point's consistency level. The future fails with a
+     * {@link NoSuchMomentException} if the requested snapshot does not exist. In a sharded database, the snapshot's
+     * first read may throw that exception instead.
      */
     CompletableFuture<StoreSnapshot> read(ReadPoint at);
 
-    /** Begins a transaction. The caller commits it or rolls it back. */
+    /** Begins a transaction, which the caller must commit or roll back. */
     CompletableFuture<Tx> begin(Tx.Options options);
 
-    /** As {@link BlockDb#expiryAfter}. */
+    /**
+     * Converts a time to live to the expiry time, in microseconds since the Unix epoch, of an entry that is written
+     * now. See {@link BlockDb#expiryAfter}.
+     */
     long expiryAfter(Duration lifetime) throws IOException;
 
-    /** As {@link #define(List, String)}, for one definition. */
+    /** Applies a single schema change; see {@link #define(List, String)}. */
     default Commit define(Operation definition, String author) throws IOException {
         return define(List.of(definition), author);
     }
 
     /**
-     * Changes a table, an index or a hold, whole or not at all. What is in force already is not written again. Returns
-     * once the change is durable.
+     * Atomically changes the definition of a table, a secondary index or a legal hold, and returns once the change is
+     * durable. Settings that are already in effect are not written again.
      *
-     * @param definitions what to change of one table, in order: {@link Operation.CreateTable} or
+     * @param definitions either changes to one table, applied in order: {@link Operation.CreateTable} or
      *     {@link Operation.AlterTable}, {@link Operation.SetRetention}, {@link Operation.SetProved} and
-     *     {@link Operation.SetRule}. Or one {@link Operation.SetImplicitTables}, {@link Operation.CreateIndex},
+     *     {@link Operation.SetRule}; or a single {@link Operation.SetImplicitTables}, {@link Operation.CreateIndex},
      *     {@link Operation.DeleteIndex}, {@link Operation.PlaceHold} or {@link Operation.ReleaseHold}
-     * @return its entries in the first ledger
+     * @return the commit of the change in shard 0
      */
     Commit define(List<Operation> definitions, String author) throws IOException;
 
     /**
-     * Creates a table. One that exists keeps its {@code erase_after} and its rule. It gets a longer {@code keep} unless
-     * that exceeds its {@code erase_after}, and proofs unless they were switched off. Another policy or
-     * {@code erasable} is refused. {@link #define(List, String)} treats these definitions in the same way.
+     * Creates a table, or reconciles the request with an existing table. An existing table keeps its
+     * {@code erase_after} and its constraint. It adopts a longer {@code keep} unless that exceeds its
+     * {@code erase_after}, and state proofs unless they were explicitly disabled. A different policy or
+     * {@code erasable} flag is rejected. {@link #define(List, String)} treats these definitions in the same way.
      *
-     * @param definitions from {@link TableDefinitions#create}
+     * @param definitions the result of {@link TableDefinitions#create}
      */
     TableCreation createTable(List<Operation> definitions, String author) throws IOException;
 
-    /** As {@link io.blockdb.db.Retention#countDue}, in all ledgers. */
+    /**
+     * Counts, in all ledgers, the values that age-based erasure with this period would erase immediately. See
+     * {@link io.blockdb.db.Retention#countDue}.
+     */
     DueCount countDue(TableName table, Duration period) throws IOException;
 
     /**
-     * A sentence for each break of a period, in which changes or their authors may be missing. A server of release
-     * 0.4.0 knows none.
+     * Returns a warning sentence for each recording gap in a period: an interval in which changes or their authors may
+     * be missing. A server of release 0.4.0 reports none.
      *
-     * @param table null for all that the caller may see
-     * @param from null if the period has no start
-     * @param to if it is {@linkplain ReadPoint#only only for one key}, the losses of other shards may be left out
+     * @param table the table to report on; null for all tables that the caller may see
+     * @param from the start of the period; null if it has none
+     * @param to the end of the period. If it is {@linkplain ReadPoint#only restricted to one key}, blocks lost by other
+     *     shards may go unreported
      */
     List<String> breakWarnings(@Nullable TableName table, @Nullable ReadPoint from, ReadPoint to) throws IOException;
 }

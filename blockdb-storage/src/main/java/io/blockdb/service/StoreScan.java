@@ -4,21 +4,21 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRange;
 
 /**
- * Which keys to list, and how.
+ * The parameters of a range scan.
  *
- * @param table the table
- * @param range the keys
- * @param detail how much of each entry is read
- * @param reverse whether the greatest key comes first
- * @param expired whether expired entries count as present
- * @param expected about how many keys will be read. It decides how many are fetched from elsewhere at once
+ * @param table the table to scan
+ * @param range the range of keys to return
+ * @param detail how much of each entry to read
+ * @param reverse whether to scan in descending key order
+ * @param expired whether to include expired entries
+ * @param expected roughly how many keys the caller will read, which sets the fetch size for remote reads
  */
 public record StoreScan(
         TableName table, KeyRange range, EntryDetail detail, boolean reverse, boolean expired, int expected) {
-    /** For a caller who will probably read all keys. */
+    /** The value of {@code expected} for a caller that will probably read the whole range. */
     public static final int MANY = 4_000;
 
-    /** All present keys of a range, in ascending order. */
+    /** Returns an ascending scan of a whole range that omits expired entries. */
     public static StoreScan of(TableName table, KeyRange range, EntryDetail detail) {
         return new StoreScan(table, range, detail, false, false, MANY);
     }

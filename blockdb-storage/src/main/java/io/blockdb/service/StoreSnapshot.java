@@ -22,31 +22,37 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The database at one moment. Later writes do not show. It holds nothing open.
+ * A read-only view of the database at one point in time, unaffected by later writes. It pins no resources, so it need
+ * not be closed.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public interface StoreSnapshot {
-    /** The newest visible block of each ledger. */
+    /** Returns the height of the newest visible block of each ledger. */
     Cut cut() throws IOException;
 
-    /** The number of visible entries in all ledgers. */
+    /** Returns the total number of visible entries in all ledgers. */
     long entries() throws IOException;
 
-    /** A sequence that no visible entry of a key reaches, and every later one does. */
+    /**
+     * Returns a sequence that is greater than that of every entry of the key in this snapshot, and no greater than that
+     * of any later entry of the key.
+     */
     default long nextSequence(TableName table, byte[] key) throws IOException {
         return entries();
     }
 
-    /** The newest entry of a key, or null if the key is absent. A key whose value was erased is not absent. */
+    /**
+     * Returns a key's newest entry; null if the key is absent. A key whose value was erased still counts as present.
+     */
     @Nullable
     Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException;
 
     /**
-     * As {@link #get} for many keys of a table, without blocks and authors.
+     * Reads the newest revisions of many keys of one table, without their blocks and authors.
      *
      * @param keys sorted as unsigned bytes, without duplicates
-     * @param found takes the revision of each key, or null, and the number of the key
+     * @param found receives each key's revision, or null if the key is absent, and the key's index in {@code keys}
      */
     default void getAll(TableName table, List<byte[]> keys, ObjIntConsumer<@Nullable Revision> found)
             throws IOException {
@@ -57,37 +63,43 @@ public interface StoreSnapshot {
     }
 
     /**
-     * The number of present keys in a range.
+     * Returns the number of live keys in a range.
      *
-     * @param goingOn called regularly; an exception that it throws ends the counting
+     * @param cancellationCheck called regularly, and can abort the count by throwing
      */
-    default long count(TableName table, KeyRange range, Runnable goingOn) throws IOException {
+    default long count(TableName table, KeyRange range, Runnable cancellationCheck) throws IOException {
         long count = 0;
         try (ScanCursor keys = scan(StoreScan.of(table, range, EntryDetail.KEY))) {
             for (; keys.next(); count++) {
-                goingOn.run();
+                cancellationCheck.run();
             }
         }
         return count;
     }
 
-    /** The present keys of a range. The caller closes the result. */
+    /** Opens a cursor over the keys of a range. The caller must close it. */
     ScanCursor scan(StoreScan scan) throws IOException;
 
     /**
-     * Searches by content, and returns one page.
+     * Searches a table by the content of its values, and returns one page of results.
      *
-     * @param goingOn called regularly; an exception that it throws ends the search
-     * @throws IllegalArgumentException if the query continues at the position of another one
+     * @param cancellationCheck called regularly, and can abort the search by throwing
+     * @throws IllegalArgumentException if the query's position comes from a different query
      */
-    SearchResultPage find(Query query, EntryDetail detail, Runnable goingOn) throws IOException;
+    SearchResultPage find(Query query, EntryDetail detail, Runnable cancellationCheck) throws IOException;
 
-    /** As {@link Snapshot#history(TableName, byte[], long, int, long)}, with blocks and authors. */
+    /**
+     * Returns one page of a key's history, oldest revision first, with blocks and authors. The parameters are those of
+     * {@link Snapshot#history(TableName, byte[], long, int, long)}.
+     */
     History history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException;
 
     /**
-     * As {@link Snapshot#reversedHistory}, with blocks and authors. A server passes such a request to a member that
-     * holds the key. Everybody else reads the history from its beginning, which works with members of any release.
+     * Returns one page of a key's history, newest revision first, with blocks and authors. The parameters are those of
+     * {@link Snapshot#reversedHistory}.
+     *
+     * <p>This default implementation reads the history forwards from its beginning, which works with members of any
+     * release. A server avoids that cost by forwarding the request to a member that stores the key.
      */
     default History reversedHistory(TableName table, byte[] key, long from, int countMax, long bytesMax)
             throws IOException {
@@ -115,55 +127,58 @@ public interface StoreSnapshot {
     }
 
     /**
-     * A page of what has happened to the records of a table after an earlier moment, up to this one. An author of the
-     * query may also be the name of a principal.
+     * Returns one page of the changes to a table's records between an earlier snapshot and this one. An author in the
+     * query may also be a principal's name.
      *
-     * @param from null, or a time before the first block, to begin before the first entry
-     * @throws IllegalArgumentException if it is later than this moment
+     * @param from the earlier snapshot; null, or a time before the first block, to start before the first entry
+     * @throws IllegalArgumentException if {@code from} is later than this snapshot
      */
     default DiffResult diff(@Nullable ReadPoint from, DiffQuery query) throws IOException {
         return diff(from, query, id -> true);
     }
 
-    /** As {@link #diff(ReadPoint, DiffQuery)}, for a caller who may know the names of only some principals. */
-    DiffResult diff(@Nullable ReadPoint from, DiffQuery query, Predicate<String> named) throws IOException;
-
     /**
-     * A page of what clients have written, deleted and erased in any table, the newest entry first.
-     *
-     * @param named whether the caller may know the name of an author's principal
-     * @throws IllegalArgumentException if the period ends before it begins, or the cursor is of another database
+     * Returns one page of changes like {@link #diff(ReadPoint, DiffQuery)}, but resolves and reveals only the names of
+     * the principals that pass {@code nameVisible}.
      */
-    ActivityResult activity(ActivityRequest request, Predicate<String> named) throws IOException;
+    DiffResult diff(@Nullable ReadPoint from, DiffQuery query, Predicate<String> nameVisible) throws IOException;
 
     /**
-     * The tables, sorted by name.
+     * Returns one page of the activity log: the writes, deletes and erasures of clients in any table, newest first.
      *
-     * @param sizes whether to say how large each is now
+     * @param nameVisible tests whether the caller may see the name of an author's principal
+     * @throws IllegalArgumentException if the period ends before it begins, or the cursor belongs to another database
+     */
+    ActivityResult activity(ActivityRequest request, Predicate<String> nameVisible) throws IOException;
+
+    /**
+     * Returns the tables, sorted by name.
+     *
+     * @param sizes whether to include each table's size, which is the current size even in a historical snapshot
      */
     List<Table> tables(boolean sizes) throws IOException;
 
-    /** What the database requires of new writes. */
+    /** Returns the constraints that new writes must satisfy. */
     TableRules rules() throws IOException;
 
-    /** The legal holds that stand, sorted by name. */
+    /** Returns the active legal holds, sorted by name. */
     List<Hold> holds() throws IOException;
 
     /**
-     * A part of the history of a key.
+     * One page of a key's history.
      *
-     * @param revisions in the order that was asked for
-     * @param next sequence of the next revision after these, or -1 if there is none
+     * @param revisions the entries, in the requested order
+     * @param next the sequence at which the next page begins; -1 if this is the last page
      */
     record History(List<Entry> revisions, long next) {}
 
     /**
-     * A table.
+     * One table in a listing.
      *
-     * @param info its properties
-     * @param size null if it was not asked for, or if the caller may not know it
-     * @param retention how long its values stay
-     * @param proved whether it gives proofs of state
+     * @param info the table's name and properties
+     * @param size the table's size; null if it was not requested, or if the caller may not see it
+     * @param retention the table's retention periods
+     * @param proved whether state proofs are enabled for the table
      */
     record Table(TableInfo info, @Nullable TableSize size, RetentionRule retention, boolean proved) {}
 }

@@ -9,20 +9,24 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Turns what a face was asked about a table into the definitions for {@link Store#define(List, String)}. */
+/**
+ * Converts the options of a request to create or alter a table into the operations that
+ * {@link Store#define(List, String)} takes.
+ */
 public final class TableDefinitions {
     private TableDefinitions() {}
 
-    /** Creates a table without a rule. */
+    /** Returns the operations that create a table without a constraint. */
     public static List<Operation> create(
             Operation.CreateTable table, @Nullable Duration keep, @Nullable Duration eraseAfter, boolean proved) {
         return create(table, keep, eraseAfter, proved, null);
     }
 
     /**
-     * Creates a table. A period or the rule is null if none was given.
+     * Returns the operations that create a table. Each retention period, and the constraint {@code rule}, is null if it
+     * was not given.
      *
-     * @throws IllegalArgumentException if the periods are not valid
+     * @throws IllegalArgumentException if the retention periods are invalid
      */
     public static List<Operation> create(
             Operation.CreateTable table,
@@ -44,15 +48,19 @@ public final class TableDefinitions {
     }
 
     /**
-     * The warning if a table that exists still erases its values before the {@code keep} of a create; otherwise null.
+     * Returns a warning if the table to create already existed, and its {@code erase_after} is shorter than the
+     * requested {@code keep}; otherwise null.
      */
-    public static @Nullable String earlyErasure(List<Operation> asked, TableCreation creation) {
-        String own = creation.differences().get("erase_after");
-        long period = own == null ? 0 : RetentionRule.period(own).toSeconds();
-        for (Operation definition : asked) {
+    public static @Nullable String earlyErasure(List<Operation> requested, TableCreation creation) {
+        String existingEraseAfter = creation.differences().get("erase_after");
+        long period = existingEraseAfter == null
+                ? 0
+                : RetentionRule.period(existingEraseAfter).toSeconds();
+        for (Operation definition : requested) {
             if (period != 0 && definition instanceof Operation.SetRetention set && set.keep() > period) {
                 String keep = RetentionRule.text(Duration.ofSeconds(set.keep()));
-                return "values are still erased after " + own + ", although you asked to keep them for " + keep
+                return "values are still erased after " + existingEraseAfter + ", although you asked to keep them for "
+                        + keep
                         + ". To keep them, run: table alter " + set.table() + " --keep " + keep + " --erase-after "
                         + RetentionRule.text(Duration.ofSeconds(set.eraseAfter()));
             }
@@ -61,9 +69,10 @@ public final class TableDefinitions {
     }
 
     /**
-     * Changes what is not null. An empty rule removes the rule.
+     * Returns the operations that alter a table. A null argument leaves its setting unchanged, and an empty
+     * {@code rule} removes the constraint.
      *
-     * @throws IllegalArgumentException if all is null, or the periods are not valid
+     * @throws IllegalArgumentException if all settings are null, or the retention periods are invalid
      */
     public static List<Operation> alter(
             TableName table,
@@ -77,7 +86,8 @@ public final class TableDefinitions {
             changes.add(Operation.SetRetention.of(table, keep, eraseAfter));
         }
         if (erasable != null) {
-            // A table must be erasable as long as it erases its old values.
+            // A table must be erasable while it has an erase_after period. So enable erasure before the retention
+            // change, and disable it afterwards.
             changes.add(erasable ? 0 : changes.size(), new Operation.AlterTable(table, erasable));
         }
         if (proved != null) {
@@ -94,9 +104,9 @@ public final class TableDefinitions {
     }
 
     /**
-     * Parses a period that may be missing.
+     * Parses an optional retention period, and returns null if {@code text} is null.
      *
-     * @param name the option or field, for the message
+     * @param name the name of the option or field, for the error message
      */
     public static @Nullable Duration period(String name, @Nullable String text) {
         try {

@@ -9,26 +9,29 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Work that reads or writes.
+ * A computation that may throw an {@link IOException}. The static methods connect such tasks with futures.
  *
- * @param <T> its result
+ * @param <T> the type of the result
  */
 @FunctionalInterface
 public interface Task<T extends @Nullable Object> {
-    /** Does the work. */
+    /** Runs the task, and returns its result. */
     T run() throws IOException;
 
-    /** Does work in this thread. The future has its result or its failure. */
+    /** Runs a task on the calling thread, and returns a completed future with its result or exception. */
     static <T extends @Nullable Object> CompletableFuture<T> now(Task<T> task) {
         return start(() -> CompletableFuture.completedFuture(task.run()));
     }
 
-    /** Does work in an executor. */
-    static <T extends @Nullable Object> CompletableFuture<T> later(Executor threads, Task<T> task) {
-        return CompletableFuture.completedFuture(task).thenComposeAsync(Task::now, threads);
+    /** Runs a task on an executor, and returns a future with its result or exception. */
+    static <T extends @Nullable Object> CompletableFuture<T> later(Executor executor, Task<T> task) {
+        return CompletableFuture.completedFuture(task).thenComposeAsync(Task::now, executor);
     }
 
-    /** Starts work that goes on in a future. That future also has a failure of the start. */
+    /**
+     * Starts an asynchronous task on the calling thread, and returns the task's future. If the task throws instead,
+     * returns a failed future.
+     */
     static <T extends @Nullable Object> CompletableFuture<T> start(Task<CompletableFuture<T>> task) {
         try {
             return task.run();
@@ -37,21 +40,27 @@ public interface Task<T extends @Nullable Object> {
         }
     }
 
-    /** As {@link #start}, in an executor. */
+    /**
+     * Starts an asynchronous task on an executor. The returned future fails if the task throws, and otherwise completes
+     * like the task's future.
+     */
     static <T extends @Nullable Object> CompletableFuture<T> startIn(
-            Executor threads, Task<CompletableFuture<T>> task) {
-        return CompletableFuture.completedFuture(task).thenComposeAsync(Task::start, threads);
+            Executor executor, Task<CompletableFuture<T>> task) {
+        return CompletableFuture.completedFuture(task).thenComposeAsync(Task::start, executor);
     }
 
-    /** Starts work after a future: at once if that is done, and otherwise in an executor. */
+    /**
+     * Starts an asynchronous task once {@code first} has succeeded: on the calling thread if {@code first} is already
+     * complete, and otherwise on the executor.
+     */
     static <T extends @Nullable Object> CompletableFuture<T> after(
-            CompletableFuture<?> first, Executor threads, Task<CompletableFuture<T>> task) {
+            CompletableFuture<?> first, Executor executor, Task<CompletableFuture<T>> task) {
         return first.isDone()
                 ? first.thenCompose(done -> start(task))
-                : first.thenComposeAsync(done -> start(task), threads);
+                : first.thenComposeAsync(done -> start(task), executor);
     }
 
-    /** Waits for a future, and throws what it has failed with. */
+    /** Waits uninterruptibly for a future, and returns its result or throws its unwrapped exception. */
     static <T extends @Nullable Object> T await(CompletableFuture<T> future) throws IOException {
         try {
             return future.join();
@@ -67,7 +76,7 @@ public interface Task<T extends @Nullable Object> {
         }
     }
 
-    /** The failure itself, without the exceptions that futures and streams put around it. */
+    /** Returns the underlying exception, without the wrappers that futures and streams add. */
     static Throwable cause(Throwable failure) {
         boolean wraps = failure instanceof CompletionException
                 || failure instanceof ExecutionException

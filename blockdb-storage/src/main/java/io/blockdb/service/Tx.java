@@ -12,61 +12,74 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction of a {@link Store}. It is strictly serializable, and has the limits of a {@link Transaction}. With
- * shards, what it has read fits together only if its commit succeeds, or if it was begun to read only.
+ * A transaction on a {@link Store}. It is strictly serializable, and has the same limits as a {@link Transaction}. In a
+ * sharded database, its reads are guaranteed to be mutually consistent only if it commits successfully or is read-only.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public interface Tx {
     /**
-     * How a transaction begins.
+     * The options for beginning a transaction.
      *
-     * @param id null, or the id under which the ledger records its outcome, as in {@link Transactions#begin(String)}
-     * @param author the author of its entries, or an empty string. A server takes only its end user and reference
-     * @param readOnly whether it only reads. Then it may read any amount
-     * @param consistency how current its first reads are. Its commit is checked against the newest state in any case
-     * @param verified whether its author will verify the commit, and so must be able to see where it begins
+     * @param id the id under which the ledger records the outcome, as in {@link Transactions#begin(String)}; null for
+     *     none
+     * @param author the author of the transaction's entries, or an empty string. A server uses only the end user and
+     *     the reference from this string
+     * @param readOnly whether the transaction only reads, in which case it may read any amount
+     * @param consistency the consistency level of the initial snapshot. The commit is always validated against the
+     *     newest state
+     * @param verified whether the author will verify the commit, and so must be able to tell where its entries begin in
+     *     the block
      */
     record Options(@Nullable String id, String author, boolean readOnly, Consistency consistency, boolean verified) {
-        /** A transaction whose commit nobody verifies. */
+        /** Creates options for a transaction whose author will not verify the commit. */
         public Options(@Nullable String id, String author, boolean readOnly, Consistency consistency) {
             this(id, author, readOnly, consistency, false);
         }
     }
 
-    /** As {@link StoreSnapshot#get}, with the transaction's own writes. */
+    /** Returns a key's newest entry, including the transaction's own uncommitted writes; null if the key is absent. */
     @Nullable
     Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException;
 
-    /** The present keys of a range, ascending. The commit depends on the part that was read. The caller closes them. */
+    /**
+     * Opens an ascending cursor over the keys of a range, which the caller must close. The part of the range that is
+     * actually read joins the read set, which the commit validates.
+     */
     ScanCursor scan(TableName table, KeyRange range, EntryDetail detail) throws IOException;
 
-    /** As {@link Transaction#put(TableName, byte[], byte[], long)}. */
+    /**
+     * Buffers a put of a key. See {@link Transaction#put(TableName, byte[], byte[], long)}.
+     *
+     * @param expiresAt the expiry time, in microseconds since the Unix epoch; 0 for no expiry
+     */
     void put(TableName table, byte[] key, byte[] value, long expiresAt) throws IOException;
 
-    /** As {@link Transaction#delete}. */
+    /** Buffers a delete of a key in a versioned table. See {@link Transaction#delete}. */
     void delete(TableName table, byte[] key) throws IOException;
 
     /**
-     * Locks a key until the transaction ends. Once the future has completed, {@link #get} returns the key's newest
-     * entry. It fails as {@link Transaction#getForUpdate} does. In a cluster, the lock holds on every member if the
-     * transaction has an id, and otherwise on this one.
+     * Locks a key exclusively until the transaction ends. Once the future has completed, {@link #get} returns the key's
+     * newest entry. The future fails for the same conflicts, deadlocks and timeouts as
+     * {@link Transaction#getForUpdate}. In a cluster, the lock applies on every member if the transaction has an id,
+     * and otherwise only on this member.
      *
-     * @param threads runs what follows a wait
+     * @param executor continues the operation after it has had to wait
      */
-    CompletableFuture<Void> lock(TableName table, byte[] key, Executor threads);
+    CompletableFuture<Void> lock(TableName table, byte[] key, Executor executor);
 
     /**
-     * Commits. The transaction has ended afterwards, also if the future fails.
+     * Commits the transaction. Once this method has returned, the transaction has ended, even if the future fails.
      *
-     * @param rights conditions on the entries that give the author its rights; empty if there are none
-     * @param answers completes the future
-     * @return a future with null if nothing had to be written
-     * @throws IOException if nothing was tried; the transaction is still open
+     * @param permissionChecks conditions that the entries granting the author's permissions are unchanged; empty if
+     *     there are none
+     * @param callbackExecutor completes the future
+     * @return a future whose result is null if nothing had to be written
+     * @throws IOException if the commit was not attempted; the transaction is then still open
      */
-    CompletableFuture<@Nullable WriteResult> commit(List<Condition.Unchanged> rights, Executor answers)
-            throws IOException;
+    CompletableFuture<@Nullable WriteResult> commit(
+            List<Condition.Unchanged> permissionChecks, Executor callbackExecutor) throws IOException;
 
-    /** Ends the transaction, and writes nothing. Does nothing if it has ended. */
+    /** Discards the transaction's writes, and ends it. Does nothing if it has already ended. */
     void rollback();
 }

@@ -4,12 +4,12 @@ import io.blockdb.db.Commit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a batch or a transaction was committed.
+ * The result of a committed batch or transaction.
  *
- * @param commit its batch in its home, which is the ledger of its first write. The entries of other ledgers get their
- *     sequences a moment later
- * @param ledger the id of the home in hex
- * @param transaction the id of its decision in {@code _tx} if it went through two-phase commit, or null
+ * @param commit the commit in the home ledger, which is the shard of the first write. Entries in other shards get their
+ *     sequences shortly afterwards
+ * @param ledger the id of the home ledger, in hex
+ * @param transaction the id of the commit record in {@code _tx} if two-phase commit was used; otherwise null
  */
 public record WriteResult(
         Commit commit, String ledger, @Nullable String transaction) {}

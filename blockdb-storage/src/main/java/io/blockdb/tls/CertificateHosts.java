@@ -7,14 +7,20 @@ import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.List;
 
-/** Finds a certificate for the wrong host before it is used. Only the TLS handshake decides whom to trust. */
+/**
+ * Checks host names against a certificate, to detect a certificate for the wrong host before it is used. This is only a
+ * diagnostic: trust is decided by the TLS handshake.
+ */
 public final class CertificateHosts {
     private static final Integer DNS_NAME = 2;
     private static final Integer IP_ADDRESS = 7;
 
     private CertificateHosts() {}
 
-    /** Whether a subject alternative name matches a host, which is written as in a URL. */
+    /**
+     * Returns whether one of a certificate's subject alternative names matches a host. The host is written as in a URL,
+     * with an IPv6 address in brackets.
+     */
     public static boolean names(X509Certificate certificate, String host) throws IOException {
         Collection<List<?>> names;
         try {

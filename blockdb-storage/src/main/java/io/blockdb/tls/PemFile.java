@@ -14,35 +14,38 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The sections of a PEM file (RFC 7468). Text between them is ignored. */
+/** A parsed PEM file (RFC 7468). Text between its sections is ignored. */
 public final class PemFile {
     private static final long SIZE_MAX = 1 << 20;
     private static final byte DER_SEQUENCE = 0x30;
     private static final String BEGIN = "-----BEGIN";
-    /** Headers before the content occur in keys that were encrypted in formats older than PKCS #8. */
+    /**
+     * Matches one PEM section, and captures its label, headers and Base64 content. Headers occur in keys that are
+     * encrypted in formats older than PKCS #8.
+     */
     private static final Pattern PART = Pattern.compile(
             "-----BEGIN ([A-Z0-9 ]+)-----\\s+((?:[A-Za-z-]+:[^\\n]*\\n)*)(.*?)-----END \\1-----", Pattern.DOTALL);
 
     /**
-     * A section.
+     * One section of a PEM file.
      *
-     * @param label its label, such as {@code CERTIFICATE}
-     * @param content its bytes, which the caller may modify
+     * @param label the section's label, such as {@code CERTIFICATE}
+     * @param content the decoded bytes, which the caller may modify
      * @param encrypted whether a header says that the content is encrypted
      */
     record Part(String label, byte[] content, boolean encrypted) {}
 
     private final Path file;
     private final List<Part> parts;
-    private final boolean cutOff;
+    private final boolean truncated;
 
-    private PemFile(Path file, List<Part> parts, boolean cutOff) {
+    private PemFile(Path file, List<Part> parts, boolean truncated) {
         this.file = file;
         this.parts = parts;
-        this.cutOff = cutOff;
+        this.truncated = truncated;
     }
 
-    /** Reads the file. */
+    /** Reads and parses a PEM file of at most 1 MiB, which must contain at least one section. */
     public static PemFile read(Path file) throws IOException {
         if (Files.isDirectory(file)) {
             throw new TlsException(file, "is a directory; expected a PEM file");
@@ -80,9 +83,9 @@ public final class PemFile {
         return new PemFile(file, parts, rest.contains(BEGIN) || (!rest.isEmpty() && BEGIN.startsWith(rest)));
     }
 
-    /** Refuses a file that ends within a section, as it does while another program writes it. */
+    /** Throws if the file ends in the middle of a section, as it may while another program is writing it. */
     public void requireComplete() throws TlsException {
-        if (cutOff) {
+        if (truncated) {
             throw new TlsException(
                     file, "section " + (parts.size() + 1) + " has no '-----END …-----': write the whole file again");
         }
@@ -92,7 +95,7 @@ public final class PemFile {
         return parts;
     }
 
-    /** The certificates in the file, in order; at least one. */
+    /** Returns the file's certificates in order, and throws if there are none. */
     public List<X509Certificate> certificates() throws TlsException {
         List<X509Certificate> certificates = new ArrayList<>();
         for (Part part : parts) {
@@ -116,7 +119,7 @@ public final class PemFile {
         return certificates;
     }
 
-    /** The labels of all sections, for messages. */
+    /** Returns the quoted labels of all sections, for error messages. */
     String labels() {
         return String.join(
                 ", ", parts.stream().map(part -> "'" + part.label() + "'").toList());

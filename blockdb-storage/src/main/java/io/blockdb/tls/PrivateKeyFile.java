@@ -30,17 +30,17 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a private key from a PEM file: RSA, RSASSA-PSS, EC, Ed25519 or Ed448. It may be PKCS #8, PKCS #1 or SEC 1. Only
- * PKCS #8 may be encrypted.
+ * Reads an RSA, RSASSA-PSS, EC, Ed25519 or Ed448 private key from a PEM file. The key may be encoded as PKCS #8, PKCS
+ * #1 or SEC 1, but only a PKCS #8 key may be encrypted.
  */
 public final class PrivateKeyFile {
     private static final byte[] PROBE = "blockdb".getBytes(StandardCharsets.US_ASCII);
 
-    /** For RSASSA-PSS keys that do not restrict the parameters. */
+    /** The signature parameters for testing an RSASSA-PSS key that does not restrict them. */
     private static final PSSParameterSpec ANY_PSS =
             new PSSParameterSpec("SHA-256", "MGF1", MGF1ParameterSpec.SHA256, 32, PSSParameterSpec.TRAILER_FIELD_BC);
 
-    /** The JDK's names for PBES2 ciphers. */
+    /** Matches the JDK's names for PBES2 ciphers, and captures the HMAC algorithm and the AES key size in bits. */
     private static final Pattern PBES2 = Pattern.compile("PBEWith(HmacSHA[0-9]+(?:/[0-9]+)?)AndAES_([0-9]+)");
 
     private static final byte DER_INTEGER = 0x02;
@@ -50,27 +50,28 @@ public final class PrivateKeyFile {
     private PrivateKeyFile() {}
 
     /**
-     * Reads the private key of a certificate.
+     * Reads a private key, and checks that it matches a certificate's public key.
      *
-     * @param password decrypts the key; null: there is none
-     * @param unlock what the user can do about an encrypted key without a password
+     * @param password the password of an encrypted key; null if none was given
+     * @param passwordHint advice for the error message if the key is encrypted and {@code password} is null
+     * @param certified the certificate's public key
      * @throws TlsException if the file contains no key, cannot be read, or contains the key of another certificate
      */
-    public static PrivateKey read(Path file, @Nullable String password, String unlock, PublicKey certified)
+    public static PrivateKey read(Path file, @Nullable String password, String passwordHint, PublicKey certified)
             throws IOException {
         PemFile pem = PemFile.read(file);
         byte[] encoded = null;
         for (PemFile.Part part : pem.parts()) {
             switch (part.label()) {
                 case "PRIVATE KEY" -> encoded = part.content();
-                case "ENCRYPTED PRIVATE KEY" -> encoded = decrypt(file, part.content(), password, unlock);
+                case "ENCRYPTED PRIVATE KEY" -> encoded = decrypt(file, part.content(), password, passwordHint);
                 case "RSA PRIVATE KEY", "EC PRIVATE KEY" -> encoded = toPkcs8(file, part, certified);
                 case "OPENSSH PRIVATE KEY" ->
                     throw new TlsException(
                             file,
                             "contains an SSH key, but a TLS key is expected: create one with 'openssl genpkey -algorithm EC"
                                     + " -pkeyopt ec_paramgen_curve:P-256 -out NEW', and a certificate for it");
-                default -> {} // such as curve parameters, or a certificate in the same file
+                default -> {} // Skip other sections, such as curve parameters or a certificate.
             }
         }
         if (encoded == null) {
@@ -81,8 +82,9 @@ public final class PrivateKeyFile {
     }
 
     /**
-     * Java reads only PKCS #8 (RFC 5208). That is a sequence of a version, the algorithm, and the key in the form of
-     * PKCS #1 or SEC 1. The certificate supplies the algorithm with its curve, and {@link #belongs} checks the result.
+     * Wraps a PKCS #1 or SEC 1 key in PKCS #8 (RFC 5208), the only format that Java reads. PKCS #8 is a sequence of a
+     * version, the algorithm and the wrapped key. The algorithm, with its curve, is taken from the certificate, and
+     * {@link #belongs} checks the result.
      */
     private static byte[] toPkcs8(Path file, PemFile.Part part, PublicKey certified) throws TlsException {
         if (part.encrypted()) {
@@ -92,7 +94,7 @@ public final class PrivateKeyFile {
                             + "', but only PKCS #8 can have a password: convert it with"
                             + " 'openssl pkcs8 -topk8 -v2 aes-256-cbc -in " + file + " -out NEW'");
         }
-        // A public key is a sequence whose first element is the algorithm (RFC 5280, 4.1).
+        // An encoded public key is a DER sequence whose first element is the algorithm (RFC 5280, 4.1).
         byte[] algorithm = readContent(readContent(certified.getEncoded()));
         byte[] key = element(DER_OCTET_STRING, part.content());
         byte[] wrapped =
@@ -102,14 +104,17 @@ public final class PrivateKeyFile {
         return wrapped;
     }
 
-    /** The content of the first DER element. A length from 128 on follows a byte that counts its bytes. */
+    /**
+     * Returns the content of the first DER element, without its tag and length. A length of 128 or more has the long
+     * form: one byte gives the number of length bytes that follow.
+     */
     private static byte[] readContent(byte[] der) {
         int lengthBytes = der[1] < 0 ? der[1] & 0x7f : 0;
         int length = lengthBytes == 0 ? der[1] : new BigInteger(1, der, 2, lengthBytes).intValueExact();
         return Arrays.copyOfRange(der, 2 + lengthBytes, 2 + lengthBytes + length);
     }
 
-    /** Encodes a DER element. */
+    /** Encodes a DER element from a tag and the concatenation of {@code content}. */
     private static byte[] element(byte tag, byte[]... content) {
         int length = Arrays.stream(content).mapToInt(part -> part.length).sum();
         int lengthBytes = length < 0x80 ? 0 : Integer.BYTES - Integer.numberOfLeadingZeros(length) / Byte.SIZE;
@@ -164,10 +169,10 @@ public final class PrivateKeyFile {
         return signature.verify(signed);
     }
 
-    private static byte[] decrypt(Path file, byte[] content, @Nullable String password, String unlock)
+    private static byte[] decrypt(Path file, byte[] content, @Nullable String password, String passwordHint)
             throws IOException {
         if (password == null) {
-            throw new TlsException(file, "is encrypted: " + unlock);
+            throw new TlsException(file, "is encrypted: " + passwordHint);
         }
         EncryptedPrivateKeyInfo info;
         try {
@@ -178,7 +183,7 @@ public final class PrivateKeyFile {
         PBEKeySpec spec = new PBEKeySpec(password.toCharArray());
         try {
             AlgorithmParameters parameters = info.getAlgParameters();
-            // For PBES2, the parameters' string names the algorithm, not the scheme's name.
+            // For PBES2, getAlgName() gives only the scheme. The cipher's name is the string form of the parameters.
             String algorithm =
                     info.getAlgName().equals("PBES2") || info.getAlgName().equals("1.2.840.113549.1.5.13")
                             ? String.valueOf(parameters)

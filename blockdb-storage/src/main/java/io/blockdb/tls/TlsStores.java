@@ -14,11 +14,11 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 
-/** Hands keys and certificates to Java's TLS. */
+/** Builds the JDK's TLS key managers and trust managers from keys and certificates in memory. */
 public final class TlsStores {
     private TlsStores() {}
 
-    /** Presents a certificate with its chain. */
+    /** Returns key managers that present a certificate chain, and authenticate with its private key. */
     public static KeyManager[] keyManagers(PrivateKey key, List<X509Certificate> chain)
             throws GeneralSecurityException, IOException {
         KeyStore store = empty();
@@ -29,7 +29,7 @@ public final class TlsStores {
         return keys.getKeyManagers();
     }
 
-    /** Trusts only these authorities. */
+    /** Returns trust managers that trust only the given certificate authorities. */
     public static TrustManager[] trustManagers(List<X509Certificate> authorities)
             throws GeneralSecurityException, IOException {
         KeyStore store = empty();
@@ -47,7 +47,7 @@ public final class TlsStores {
         return store;
     }
 
-    /** For a client that trusts only the authorities in a PEM file. */
+    /** Returns a client TLS context that trusts only the certificate authorities in a PEM file. */
     public static SSLContext trusting(Path file) throws IOException {
         try {
             SSLContext context = SSLContext.getInstance("TLS");

@@ -9,9 +9,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 
 /**
- * The events for the entries of one block. Each event is built only once for all watchers that get it in the same form.
+ * Encodes the entries of one block as change stream events. Each event is encoded only once for all watchers that
+ * receive it in the same format.
  *
- * <p>Threading: one thread at a time. The events can be passed to any thread.
+ * <p>Threading: not thread-safe, but the events that it returns are.
  */
 final class BlockEvents {
 
@@ -19,10 +20,10 @@ final class BlockEvents {
     private final LedgerId ledger;
     private final LedgerBlock block;
     private final long shortHash;
-    /** The events of the current entry, by form. */
-    private final EncodedEventCache forms = new EncodedEventCache();
+    /** The encoded events of the currently selected entry. */
+    private final EncodedEventCache encoded = new EncodedEventCache();
 
-    /** The leaves that were parsed, by index. */
+    /** The block's Merkle leaves by entry index, each parsed on first use. */
     private final EntryLeaf[] leaves;
 
     private int index = -1;
@@ -35,21 +36,21 @@ final class BlockEvents {
         this.shortHash = EventId.shortHash(block.hash());
     }
 
-    /** The block's part of an {@link EventId}. */
+    /** Returns the first eight bytes of the block's hash, as used in an {@link EventId}. */
     long shortHash() {
         return shortHash;
     }
 
-    /** The sequence number of an entry. */
+    /** Returns the sequence of the entry at an index in the block. */
     long sequence(int entry) {
         return block.header().firstSequence() + entry;
     }
 
-    /** Selects the entry for {@link #event}. */
+    /** Selects the entry at an index for {@link #event}, and returns its leaf. */
     EntryLeaf moveTo(int entry) throws IOException {
 
         if (entry != index) {
-            forms.clear();
+            encoded.clear();
         }
         index = entry;
         return leaf(entry);
@@ -62,7 +63,7 @@ final class BlockEvents {
         return leaves[entry];
     }
 
-    /** Whether a watcher gets no entry of the batch after the selected one. */
+    /** Returns whether the selected entry is the last one of its batch that a watcher receives. */
     private boolean endsBatchFor(Watcher watcher) throws IOException {
         for (int i = index + 1; i < leaves.length && leaf(i - 1).joined(); i++) {
             if (watcher.selection().takes(leaf(i), block.array()) && watcher.maySee(leaf(i).table())) {
@@ -72,29 +73,32 @@ final class BlockEvents {
         return true;
     }
 
-    /** The event of the selected entry. */
-    SharedEvent event(FeedPermissions.EntryVisibility extent, Watcher watcher) throws IOException {
-        EventFormat form = watcher.form();
+    /** Returns the selected entry's event in a watcher's format, encoding it if it is not cached. */
+    SharedEvent event(FeedPermissions.EntryVisibility visibility, Watcher watcher) throws IOException {
+        EventFormat format = watcher.form();
         boolean batchEnd = endsBatchFor(watcher);
-        boolean withValue = extent == FeedPermissions.EntryVisibility.WITH_VALUE;
-        SharedEvent event = forms.find(form, withValue, batchEnd);
-        return event != null ? event : forms.add(form, withValue, batchEnd, encode(form, withValue, batchEnd));
+        boolean withValue = visibility == FeedPermissions.EntryVisibility.WITH_VALUE;
+        SharedEvent event = encoded.find(format, withValue, batchEnd);
+        return event != null ? event : encoded.add(format, withValue, batchEnd, encode(format, withValue, batchEnd));
     }
 
-    /** As {@link #event}, for callers that cannot throw checked exceptions. */
-    SharedEvent eventOrFail(FeedPermissions.EntryVisibility extent, Watcher watcher) {
+    /**
+     * Returns the selected entry's event like {@link #event}, but wraps an I/O error in an
+     * {@link UncheckedIOException}.
+     */
+    SharedEvent eventOrFail(FeedPermissions.EntryVisibility visibility, Watcher watcher) {
         try {
-            return event(extent, watcher);
+            return event(visibility, watcher);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private ChunkedBytes encode(EventFormat form, boolean withValue, boolean batchEnd) throws IOException {
+    private ChunkedBytes encode(EventFormat format, boolean withValue, boolean batchEnd) throws IOException {
         FeedEntry read = FeedEntry.read(feed, block, index, leaf(index), withValue);
         ChunkedBytes data =
-                form.data(read, ledger, false, withValue && !read.table().isWithheld(), batchEnd);
-        data.prepend(form.beginning(new EventId(ledger, sequence(index) + 1, shortHash).toString(), data.length()));
+                format.data(read, ledger, false, withValue && !read.table().isWithheld(), batchEnd);
+        data.prepend(format.beginning(new EventId(ledger, sequence(index) + 1, shortHash).toString(), data.length()));
         return data;
     }
 }

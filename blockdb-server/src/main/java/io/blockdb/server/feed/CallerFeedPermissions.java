@@ -8,10 +8,10 @@ import java.io.IOException;
 import java.util.Set;
 
 /**
- * What a caller may see of the feed. An entry is checked with the rights that this member knows when it sends the
- * entry.
+ * The change stream permissions of a caller. Each entry is checked against this member's current permissions at the
+ * time it is sent.
  *
- * @param named the tables that the watcher has named
+ * @param named the tables that the watcher requested by name; empty if it watches all tables
  */
 record CallerFeedPermissions(AccessGuard guard, Set<TableName> named, boolean wantsValues) implements FeedPermissions {
     @Override

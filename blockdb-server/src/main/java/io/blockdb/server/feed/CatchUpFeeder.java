@@ -20,68 +20,76 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Feeds watchers that are behind, by reading earlier entries from the ledger. It reads one slice at a time, and never
- * more than the watcher's buffer can hold, so each watcher sets its own pace. A watcher that has received everything
- * published so far is handed to the dispatcher. If more was published and dispatched in the meantime, it comes back.
+ * Feeds the change stream's lagging watchers by reading earlier entries from the ledger. It reads one bounded slice at
+ * a time, and never more than the watcher's buffer can hold, so each watcher sets its own pace. A watcher that has
+ * caught up is handed to the {@link FeedDispatcher}, which returns it if it has dispatched further entries in the
+ * meantime.
  *
- * <p>If a watcher wants a single key, the index provides the key's entries, unless there are only a few entries to read
- * through.
+ * <p>For a watcher of a single key, the entries are looked up in the index, unless only a few remain to be scanned.
  *
- * <p>Threading: any thread. A few background threads do the work.
+ * <p>Threading: thread-safe. A small pool of background threads does the work.
  */
 final class CatchUpFeeder {
     private static final Logger LOG = LoggerFactory.getLogger(CatchUpFeeder.class);
 
-    /** Bytes of blocks that one slice reads, before other watchers have their turn. */
+    /** The number of bytes of blocks after which a slice ends, so that other watchers get their turn. */
     private static final long SLICE_BYTES = 4 << 20;
-    /** Up to this many entries are read through. If there are more, the index provides those of the key. */
+    /**
+     * The largest backlog, in entries, that is scanned sequentially for a single-key watcher. For a larger one, the
+     * key's entries are looked up in the index.
+     */
     static final long ENTRIES_READ_THROUGH = 2_000;
-    /** Maximum number of entries of a key requested from the index at once. */
+    /** The maximum number of a key's sequences to fetch from the index at once. */
     static final int SEQUENCES_MAX = 100_000;
-    /** Delay before trying again if something is not available. */
+    /** The delay before retrying if the database is not open, a read fails, or the memory for events is exhausted. */
     static final long RETRY_MILLIS = 50;
-    /** A watcher is cut after this many consecutive failures, which takes about ten seconds. */
+    /**
+     * The number of consecutive read failures after which a watcher's stream is terminated. With the retry delay, that
+     * takes about ten seconds.
+     */
     private static final int FAILURES_MAX = 200;
 
     private final FeedSource source;
     private final ScheduledThreadPoolExecutor workers;
-    private final LongAdder handed;
+    private final LongAdder deliveredEvents;
     private final Consumer<Watcher> upToDate;
     private final StreamTerminator terminator;
 
-    /** Ends the stream of a watcher that cannot be fed any longer. */
+    /** Ends a watcher's stream with an error, when the watcher can no longer be served. */
     interface StreamTerminator {
         void terminate(Watcher watcher, ErrorCode code, String message);
     }
 
-    /** The result of a slice. */
+    /** The state of a lagging watcher after one slice of catching up. */
     enum Outcome {
-        /** The watcher has received everything that is published. */
+        /** All published entries have been delivered to the watcher's buffer. */
         UP_TO_DATE,
-        /** There is more to read. */
+        /** More entries remain to be read. */
         MORE,
-        /** The watcher must first receive what is in its buffer. */
+        /** No more events fit, so the watcher's buffer must drain first. */
         FULL
     }
 
     /**
-     * @param handed counts the events handed to watchers
-     * @param upToDate takes over watchers that have received everything that is published
+     * Creates a feeder that runs its slices on {@code workers}.
+     *
+     * @param deliveredEvents counts the events delivered to watchers' buffers
+     * @param upToDate takes over each watcher that has caught up with all published entries
      */
     CatchUpFeeder(
             FeedSource source,
             ScheduledThreadPoolExecutor workers,
-            LongAdder handed,
+            LongAdder deliveredEvents,
             Consumer<Watcher> upToDate,
             StreamTerminator terminator) {
         this.source = source;
         this.workers = workers;
-        this.handed = handed;
+        this.deliveredEvents = deliveredEvents;
         this.upToDate = upToDate;
         this.terminator = terminator;
     }
 
-    /** Continues to feed a watcher from its current position. */
+    /** Schedules a watcher to catch up from its current position. */
     void feed(Watcher watcher) {
         schedule(watcher, 0);
     }
@@ -129,14 +137,18 @@ final class CatchUpFeeder {
             case MORE -> schedule(watcher, 0);
             case FULL -> {
                 if (!watcher.notifyWhenSent()) {
-                    // The watcher's buffer is empty, but the buffers of others take all the memory.
+                    // This watcher's buffer is empty, but other watchers have used up the shared memory budget, so
+                    // poll.
                     schedule(watcher, RETRY_MILLIS);
                 }
             }
         }
     }
 
-    /** The database may have been closed to be reopened. Otherwise the data may become readable soon, or never. */
+    /**
+     * Handles a failed read. Retries if the database has been reopened, or if the failure may be transient. Terminates
+     * the stream on corruption, or after too many consecutive failures.
+     */
     private void failed(Watcher watcher, LedgerFeed feed, Exception e) {
         boolean same = source.now() == feed;
         int failures = watcher.countFailure();
@@ -162,14 +174,17 @@ final class CatchUpFeeder {
         if (key != null && table != null && end - watcher.next() > ENTRIES_READ_THROUGH) {
             long[] sequences = feed.sequences(table, key, watcher.next(), end, SEQUENCES_MAX);
             if (sequences != null) {
-                return readSome(watcher, feed, ledger, sequences, end);
+                return readByIndex(watcher, feed, ledger, sequences, end);
             }
         }
-        return readThrough(watcher, feed, ledger);
+        return readSequentially(watcher, feed, ledger);
     }
 
-    /** Hands over the entries with these sequence numbers, which are all that the watcher wants before {@code end}. */
-    private Outcome readSome(Watcher watcher, LedgerFeed feed, LedgerId ledger, long[] sequences, long end)
+    /**
+     * Delivers the entries with the given sequences, and then advances the watcher to {@code end}. The sequences must
+     * include every entry before {@code end} that the watcher still needs.
+     */
+    private Outcome readByIndex(Watcher watcher, LedgerFeed feed, LedgerId ledger, long[] sequences, long end)
             throws IOException {
         @Nullable LedgerBlock block = null;
         BlockEvents events = null;
@@ -188,7 +203,7 @@ final class CatchUpFeeder {
         return Outcome.MORE;
     }
 
-    private Outcome readThrough(Watcher watcher, LedgerFeed feed, LedgerId ledger) throws IOException {
+    private Outcome readSequentially(Watcher watcher, LedgerFeed feed, LedgerId ledger) throws IOException {
         long read = 0;
         try (FeedReader reader = feed.reader(watcher.next())) {
             for (LedgerBlock block; (block = reader.next()) != null; ) {
@@ -212,24 +227,24 @@ final class CatchUpFeeder {
     }
 
     /**
-     * Hands an entry to the watcher. Returns false if its buffer is full even after sending. Entries that it may not
-     * see count as handed over.
+     * Delivers an entry to a watcher's buffer. Returns false if the buffer is still full after a flush. An entry that
+     * the watcher may not see counts as delivered.
      */
     private boolean deliver(Watcher watcher, BlockEvents events, int entry) throws IOException {
         EntryLeaf leaf = events.moveTo(entry);
-        FeedPermissions.EntryVisibility extent = watcher.admit(leaf.table());
-        if (extent == FeedPermissions.EntryVisibility.NOTHING) {
+        FeedPermissions.EntryVisibility visibility = watcher.admit(leaf.table());
+        if (visibility == FeedPermissions.EntryVisibility.NOTHING) {
             return true;
         }
-        SharedEvent event = events.event(extent, watcher);
-        boolean taken = watcher.offer(event);
-        if (!taken) {
+        SharedEvent event = events.event(visibility, watcher);
+        boolean accepted = watcher.offer(event);
+        if (!accepted) {
             watcher.send();
-            taken = watcher.offer(event);
+            accepted = watcher.offer(event);
         }
-        if (taken) {
-            handed.increment();
+        if (accepted) {
+            deliveredEvents.increment();
         }
-        return taken;
+        return accepted;
     }
 }

@@ -16,19 +16,22 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Calls the replicas of a cluster, and answers for those of this member. */
+/**
+ * The {@link ShardSources} of a sharded cluster. It sends change stream requests to the shards' replicas, and serves
+ * such requests for the replicas on this member.
+ */
 final class ClusterShardSources implements ShardSources {
-    /** After this time without an answer, another replica is asked. */
-    private static final Duration PATIENCE = Duration.ofSeconds(5);
+    /** How long to wait for a replica's response before trying another replica. */
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final long CURRENT_SECONDS = 4;
+    private static final long CATCH_UP_TIMEOUT_SECONDS = 4;
 
     private final NodeShards shards;
-    private final NodeShards.ServiceLocator<ShardSource> offered;
+    private final NodeShards.ServiceLocator<ShardSource> locator;
 
     ClusterShardSources(NodeShards shards) {
         this.shards = shards;
-        this.offered = shards.offer(ShardSource.class, PATIENCE, shard -> new Replica(shards.node(shard)));
+        this.locator = shards.offer(ShardSource.class, CALL_TIMEOUT, shard -> new Replica(shards.node(shard)));
     }
 
     @Override
@@ -44,7 +47,7 @@ final class ClusterShardSources implements ShardSources {
     @Override
     public <R> R call(int shard, ShardService.Call<ShardSource, R> call) throws IOException {
         try {
-            return offered.service().call(shard, call);
+            return locator.service().call(shard, call);
         } catch (UnavailableException e) {
             throw notServed(e);
         }
@@ -58,7 +61,7 @@ final class ClusterShardSources implements ShardSources {
         @Override
         public Start start(long sequence) throws IOException {
             try {
-                node.awaitCurrent(Consistency.LINEARIZABLE, 0).get(CURRENT_SECONDS, TimeUnit.SECONDS);
+                node.awaitCurrent(Consistency.LINEARIZABLE, 0).get(CATCH_UP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new NotServedException("the server is stopping");
@@ -71,7 +74,8 @@ final class ClusterShardSources implements ShardSources {
         @Override
         public long await(long sequence) throws IOException {
             if (node.leaderId().isEmpty()) {
-                // The other replicas may go on without this one.
+                // A replica without a leader may be partitioned, and would miss the entries that the other replicas
+                // commit.
                 throw new NotServedException(node.nodeId() + " knows no leader");
             }
             return pages().await(sequence);

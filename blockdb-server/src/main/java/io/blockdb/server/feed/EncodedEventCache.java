@@ -6,16 +6,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events of one entry, each built once for all watchers that get it in the same form.
+ * Caches the encodings of one entry's change stream event, so that each variant is encoded only once for all watchers
+ * that receive it.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class EncodedEventCache {
     private record CachedEvent(EventFormat form, boolean withValue, boolean batchEnd, SharedEvent event) {}
 
     private final List<CachedEvent> all = new ArrayList<>(0);
 
-    /** The event in a form, or null if it was not built yet. */
+    /** Returns the cached event for a combination of format and flags; null if it has not been encoded yet. */
     @Nullable
     SharedEvent find(EventFormat form, boolean withValue, boolean batchEnd) {
         for (CachedEvent built : all) {

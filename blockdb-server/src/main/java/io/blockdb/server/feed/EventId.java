@@ -6,23 +6,24 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The position of a watcher, used as the id of an event and opaque to clients. It names the ledger and the block of the
- * last entry that was sent. So the server notices if it has lost entries that were sent, and has different ones in
- * their place.
+ * A watcher's position in the change stream, sent to clients as an opaque event id for resuming. It identifies the
+ * ledger and the block just before the position. The server can therefore detect that entries it has already sent were
+ * lost and replaced, for example by a restore.
  *
- * @param ledger the ledger
- * @param next sequence number of the first entry that was not considered yet
- * @param block the first eight bytes of the hash of the block with the entry before it; 0 if there is none
+ * @param ledger the id of the watched ledger
+ * @param next the sequence of the first entry that has not been processed for the watcher
+ * @param block the first eight bytes of the hash of the block that contains entry {@code next - 1}; 0 if {@code next}
+ *     is 0
  */
 record EventId(LedgerId ledger, long next, long block) {
     private static final int HEX_OF_LONG = 16;
 
-    /** The first eight bytes of a block's hash. */
+    /** Returns the first eight bytes of a block's hash, as a big-endian number. */
     static long shortHash(Hash hash) {
         return ByteBuffer.wrap(hash.toBytes()).getLong();
     }
 
-    /** Parses the result of {@link #toString}; null if the text is not valid. */
+    /** Parses the output of {@link #toString}; returns null if the string is malformed. */
     static @Nullable EventId parse(String text) {
         String[] parts = text.split("-", -1);
         if (parts.length != 3 || parts[1].length() > HEX_OF_LONG || parts[2].length() != HEX_OF_LONG) {

@@ -5,36 +5,42 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The destination of one watcher's events: a connection. Its methods never block.
+ * The connection to which one watcher's change stream events are written. Its methods never block.
  *
- * <p>Threading: one thread at a time calls {@link #write}, and only after the previous write has ended. Any thread may
- * call the other methods.
+ * <p>Threading: only one thread at a time calls {@link #write}, and only after the previous write has completed. Any
+ * thread may call the other methods.
  */
 public interface EventSink {
-    /** Is called when a write has ended. */
+    /** Receives the result of an asynchronous write to the connection. */
     @FunctionalInterface
     interface WriteCallback {
         /**
-         * @param failure why the connection cannot be used any more; null: the bytes were written, and more may follow
+         * Reports that a write has completed.
+         *
+         * @param failure why the connection is no longer usable; null if the bytes were written, and the next write may
+         *     start
          */
         void onWriteComplete(@Nullable Throwable failure);
     }
 
     /**
-     * Writes bytes. The buffer belongs to the outlet until {@code answer} is called, which may happen before this
-     * method returns.
+     * Starts an asynchronous write. The sink owns the buffer until it calls {@code callback}, which may happen before
+     * this method returns.
      */
-    void write(ByteBuffer bytes, WriteCallback answer);
+    void write(ByteBuffer bytes, WriteCallback callback);
 
-    /** Ends the stream after its last bytes. No other method is called afterwards. */
+    /** Ends the stream after its last bytes have been written. No other method is called afterwards. */
     void end(StoreException cause);
 
-    /** Closes the connection because the client does not read. A write in progress ends with a failure. */
+    /**
+     * Closes the connection immediately, for example because the client has stopped reading. A write in progress
+     * completes with a failure.
+     */
     void abort();
 
     /**
-     * Whether the sink itself ends a stream whose client does not read. Then the feed does so only if its memory is
-     * short.
+     * Returns whether the sink has its own timeout for clients that stop reading. If so, the {@link Feed} terminates a
+     * stalled stream only when its memory budget is running low.
      */
     default boolean limitsStalls() {
         return false;

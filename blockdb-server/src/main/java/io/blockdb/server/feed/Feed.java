@@ -27,40 +27,49 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends entries to watchers as they are published, each entry once, in the order of the ledger, starting at any entry.
+ * The change stream: sends each entry to its watchers once, in ledger order, starting at any sequence and continuing as
+ * new entries are published.
  *
  * <p>A watcher first receives earlier entries from the ledger, as fast as it reads them ({@link CatchUpFeeder}). Once
- * it is up to date, the {@link FeedDispatcher} feeds it, which reads each new block once for all watchers. A watcher
- * that reads too slowly, or gets too much at once, falls behind and is fed from the ledger again. A watcher that reads
- * nothing for several seconds is cut, and can continue with the id of the last event it received. So no event is lost,
- * writers never wait for a watcher, and the memory for each watcher is limited. If the database is reopened, all
- * watchers continue where they were. With shards, the {@link ShardFeeder} does the same for several ledgers.
+ * it has caught up, the {@link FeedDispatcher} takes over, which reads each new block once for all watchers. A watcher
+ * whose buffer overflows falls behind, and is fed from the ledger again. A watcher that reads nothing for several
+ * seconds is disconnected, and can resume with the id of the last event that it received.
  *
- * <p>Threading: any thread.
+ * <p>So no event is lost, writers never wait for a watcher, and each watcher's memory is bounded. If the database is
+ * reopened, all watchers continue where they were. With shards, the {@link ShardFeeder} does the same for several
+ * ledgers.
+ *
+ * <p>Threading: thread-safe.
  */
 public final class Feed implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Feed.class);
 
-    /** How long a watcher that is cut has to receive its buffered events. */
+    /**
+     * How long a watcher whose stream is being terminated has to receive its buffered events, before its connection is
+     * aborted.
+     */
     private static final long ENDING_NANOS = TimeUnit.SECONDS.toNanos(5);
-    /** How long closing waits for the watchers to receive their last events. */
+    /** How long {@link #close} waits for the watchers to receive their last events. */
     private static final long CLOSING_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final FeedLimits limits;
-    private final FeedMemoryBudget room;
+    private final FeedMemoryBudget memoryBudget;
     private final Set<Watcher> watchers = ConcurrentHashMap.newKeySet();
-    private final AtomicInteger places = new AtomicInteger();
+    private final AtomicInteger watcherCount = new AtomicInteger();
     private final AtomicInteger live = new AtomicInteger();
     private final LongAdder events = new LongAdder();
     private final LongAdder fellBehind = new LongAdder();
-    private final LongAdder cut = new LongAdder();
+    private final LongAdder terminated = new LongAdder();
     private final ScheduledFuture<?> renewals;
     private final ScheduledThreadPoolExecutor workers;
     private final ScheduledThreadPoolExecutor senders;
     private final Feeder feeder;
     private volatile boolean closed;
 
-    /** Starts the feed of a node, over all its shards if it has some. It must be closed before the node. */
+    /**
+     * Starts the change stream of a node, covering all shards if it is sharded. The result must be closed before the
+     * node.
+     */
     public static Feed of(Node node, FeedLimits limits, MemoryBudget memory) {
         NodeShards shards = node.shards();
         return new Feed(
@@ -71,12 +80,12 @@ public final class Feed implements AutoCloseable {
                         : new ShardFeeder(new ClusterShardSources(shards), limits, host));
     }
 
-    Feed(FeedLimits limits, MemoryBudget memory, Function<Feeder.FeedContext, Feeder> feeding) {
+    Feed(FeedLimits limits, MemoryBudget memory, Function<Feeder.FeedContext, Feeder> feederFactory) {
         this.limits = limits;
-        this.room = new FeedMemoryBudget(limits.bytes(), memory.forRequest());
+        this.memoryBudget = new FeedMemoryBudget(limits.bytes(), memory.forRequest());
         this.workers = pool("feed-behind-", limits.workers());
         this.senders = pool("feed-send-", limits.workers());
-        this.feeder = feeding.apply(
+        this.feeder = feederFactory.apply(
                 new Feeder.FeedContext(workers, senders, events, this::onLagging, this::terminate, this::tick));
         long renewal = limits.renewal().toNanos();
         this.renewals = workers.scheduleWithFixedDelay(this::renew, renewal, renewal, TimeUnit.NANOSECONDS);
@@ -88,7 +97,7 @@ public final class Feed implements AutoCloseable {
         return pool;
     }
 
-    /** A watcher, as seen by the owner of its connection. */
+    /** A handle to a running watch, for the protocol handler that owns its connection. */
     public static final class Watch {
         private final Watcher watcher;
 
@@ -96,35 +105,37 @@ public final class Feed implements AutoCloseable {
             this.watcher = watcher;
         }
 
-        /** Must be called when the connection is lost. */
+        /** Stops the watch, and releases its buffer. The owner must call this when the connection is lost. */
         public void onConnectionLost() {
             watcher.abort();
         }
     }
 
     /**
-     * Starts to feed a watcher.
+     * Registers a watcher, and starts sending it events.
      *
-     * @param outlet creates the destination of the events. It is called only if the watcher is accepted, and must have
-     *     started the response
-     * @throws WatchRefusedException if the watcher is refused; the outlet was not created
-     * @throws IOException if the ledger cannot be read; the outlet was not created
+     * @param sinkFactory starts the response, and returns the sink for its events. It is called only if the watcher is
+     *     accepted
+     * @throws WatchRefusedException if the watcher is rejected; no sink was created
+     * @throws IOException if the ledger cannot be read; no sink was created
      */
-    public Watch watch(WatchParameters request, Supplier<EventSink> outlet) throws WatchRefusedException, IOException {
+    public Watch watch(WatchParameters request, Supplier<EventSink> sinkFactory)
+            throws WatchRefusedException, IOException {
         if (closed) {
             throw WatchRefusedException.notOpen();
         }
         Consumer<Watcher> start = feeder.open(request);
-        if (places.incrementAndGet() > limits.watchers()) {
-            places.decrementAndGet();
+        if (watcherCount.incrementAndGet() > limits.watchers()) {
+            watcherCount.decrementAndGet();
             throw new WatchRefusedException(
                     Reason.TOO_MANY, "there are already " + limits.watchers() + " watchers, the maximum");
         }
         Watcher watcher;
         try {
-            watcher = new Watcher(request, outlet.get(), room, limits.bytesPerWatcher(), new WatcherOwner());
+            watcher =
+                    new Watcher(request, sinkFactory.get(), memoryBudget, limits.bytesPerWatcher(), new WatcherOwner());
         } catch (RuntimeException | Error e) {
-            places.decrementAndGet();
+            watcherCount.decrementAndGet();
             throw e;
         }
         start.accept(watcher);
@@ -146,15 +157,18 @@ public final class Feed implements AutoCloseable {
         @Override
         public void onClosed(Watcher watcher) {
             if (watchers.remove(watcher)) {
-                places.decrementAndGet();
+                watcherCount.decrementAndGet();
                 feeder.leave(watcher);
             }
         }
     }
 
-    /** Called when a watcher is no longer up to date. */
-    private void onLagging(Watcher watcher, boolean overfull) {
-        if (!overfull) {
+    /**
+     * Returns a watcher that has fallen behind to catch-up reading. If its buffer is full, catching up starts once the
+     * buffer has drained.
+     */
+    private void onLagging(Watcher watcher, boolean bufferFull) {
+        if (!bufferFull) {
             feeder.feed(watcher);
             return;
         }
@@ -167,11 +181,14 @@ public final class Feed implements AutoCloseable {
 
     private void terminate(Watcher watcher, ErrorCode code, String message) {
         if (watcher.end(new StoreException(code, message))) {
-            cut.increment();
+            terminated.increment();
         }
     }
 
-    /** Runs several times a second. */
+    /**
+     * Disconnects stalled watchers, sends heartbeats to idle ones, and counts the live ones. Runs several times a
+     * second.
+     */
     private void tick() {
         long now = System.nanoTime();
         int upToDate = 0;
@@ -197,7 +214,9 @@ public final class Feed implements AutoCloseable {
         live.set(upToDate);
     }
 
-    /** Cuts watchers that have lost their rights. */
+    /**
+     * Checks all watchers' credentials and permissions again, and terminates the streams of those that have lost them.
+     */
     private void renew() {
         for (Watcher watcher : watchers) {
             try {
@@ -209,7 +228,7 @@ public final class Feed implements AutoCloseable {
                                     + " was withdrawn");
                 }
             } catch (IOException | RuntimeException e) {
-                // Try again next time: the database may be reopening.
+                // Retry at the next renewal, because the database may be reopening.
                 LOG.debug("The permissions of a watcher could not be checked", e);
             }
         }
@@ -219,14 +238,19 @@ public final class Feed implements AutoCloseable {
         return duration.toMillis() / 1000.0 + " seconds";
     }
 
-    /** The current counts. The number of watchers that are behind may be slightly out of date. */
+    /** Returns the current statistics. The number of lagging watchers may be slightly out of date. */
     FeedStats counts() {
         int now = watchers.size();
         return new FeedStats(
-                now, Math.max(0, now - live.get()), room.usedBytes(), events.sum(), fellBehind.sum(), cut.sum());
+                now,
+                Math.max(0, now - live.get()),
+                memoryBudget.usedBytes(),
+                events.sum(),
+                fellBehind.sum(),
+                terminated.sum());
     }
 
-    /** Adds the feed's metrics. */
+    /** Registers the change stream's gauges and counters. */
     public void bindTo(Metrics metrics) {
         metrics.gauge("blockdb_watchers", "Clients watching the change stream.", () -> counts().watchers());
         metrics.gauge(
@@ -252,7 +276,10 @@ public final class Feed implements AutoCloseable {
                 "the server is stopping: watch again with Last-Event-ID to continue from here");
     }
 
-    /** Ends all streams with an event that says why, waits briefly for the watchers to receive it, and stops. */
+    /**
+     * Ends all streams with an event that gives the reason, waits briefly for the watchers to receive it, and stops the
+     * threads.
+     */
     @Override
     public void close() {
         closed = true;

@@ -20,22 +20,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads each block once when it is published, and hands its entries to the watchers that are up to date. A watcher
- * whose buffer is full falls behind, and is fed from the ledger until it is up to date again. So the dispatcher never
- * waits for a watcher.
+ * Fans out new entries to the change stream's <i>live</i> watchers: those that have caught up with the ledger. It reads
+ * each block once, when it is published. A watcher whose buffer is full is handed back to catch-up reading, so the
+ * dispatcher never waits for a watcher.
  *
- * <p>It reads nothing while there are no such watchers. When the database is reopened, all watchers fall behind, and
- * the dispatcher starts again.
+ * <p>Nothing is read while there are no live watchers. When the database is reopened, all watchers return to catch-up
+ * reading, and the dispatcher starts afresh.
  *
- * <p>Threading: one thread runs it. Any thread may call {@link #join}, {@link #leave} and {@link #stop}. The
- * committer's thread calls the bell.
+ * <p>Threading: runs on its own thread. Any thread may call {@link #join}, {@link #leave} and {@link #stop}. The
+ * committing thread calls the publish listener.
  */
 final class FeedDispatcher implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(FeedDispatcher.class);
 
-    /** Up to this many watchers are served by this thread. The sending to others is shared with other threads. */
-    private static final int SENT_TO_ALONE = 32;
-    /** The longest sleep, and so the longest time before the dispatcher notices that the database was reopened. */
+    /**
+     * The number of watchers that one thread flushes at a time. The dispatcher's thread flushes the first group itself,
+     * and passes further groups to the sender pool.
+     */
+    private static final int FLUSH_GROUP_SIZE = 32;
+    /**
+     * The interval of the periodic tick, and the dispatcher's longest sleep. It bounds the delay in noticing that the
+     * database was reopened.
+     */
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final FeedSource source;
@@ -46,39 +52,46 @@ final class FeedDispatcher implements Runnable {
 
     private final ConcurrentLinkedQueue<Watcher> joining = new ConcurrentLinkedQueue<>();
     private final ConcurrentLinkedQueue<Watcher> leaving = new ConcurrentLinkedQueue<>();
-    private final Runnable bell = this::published;
-    private volatile boolean rung;
-    private volatile @Nullable Thread asleep;
+    private final Runnable publishListener = this::published;
+    private volatile boolean wakeRequested;
+    private volatile @Nullable Thread parkedThread;
     private volatile boolean stopped;
 
-    /** Null while there are no watchers. Other threads only compare it with null. */
+    /**
+     * The reader of newly published blocks; null while there are no live watchers. Other threads only compare it with
+     * null.
+     */
     private volatile @Nullable FeedReader reader;
 
-    // ---- Used only by the dispatcher's thread.
+    // ---- Confined to the dispatcher's thread.
 
     private final WatchIndex watchers = new WatchIndex();
-    private final List<Watcher> marked = new ArrayList<>();
+    private final List<Watcher> pendingFlush = new ArrayList<>();
     private final List<Watcher> overfull = new ArrayList<>();
     private @Nullable LedgerFeed feed;
-    /** Sequence number of the next entry to dispatch, while there is a reader. */
+    /** The sequence of the next entry to dispatch. Meaningful only while there is a reader. */
     private long next;
-    /** The {@link EventId#block} for that position. */
+    /** The short hash of the block that contains entry {@code next - 1}; see {@link EventId#block}. */
     private long shortHash;
 
     private long tickedNanos = System.nanoTime();
 
-    /** Takes over watchers that are not up to date. */
+    /** Takes over watchers that have fallen behind the live stream. */
     interface LagListener {
         /**
-         * @param overfull whether the reason is that the watcher's buffer is full
+         * Resumes catch-up reading for a watcher.
+         *
+         * @param bufferFull whether the watcher fell behind because its buffer is full
          */
-        void onLagging(Watcher watcher, boolean overfull);
+        void onLagging(Watcher watcher, boolean bufferFull);
     }
 
     /**
-     * @param senders threads that help to send to many watchers
-     * @param events counts the events handed to watchers
-     * @param tick runs several times a second
+     * Creates a dispatcher, which the caller must run on a thread of its own.
+     *
+     * @param senders the pool that helps to flush many watchers
+     * @param events counts the events delivered to watchers' buffers
+     * @param tick run on the dispatcher's thread several times a second
      */
     FeedDispatcher(FeedSource source, Executor senders, LongAdder events, LagListener lagListener, Runnable tick) {
         this.source = source;
@@ -88,13 +101,16 @@ final class FeedDispatcher implements Runnable {
         this.tick = tick;
     }
 
-    /** Takes over a watcher that was up to date a moment ago. */
+    /**
+     * Queues a watcher that has just caught up, to become live. It is handed back if the dispatcher has moved past its
+     * position in the meantime.
+     */
     void join(Watcher watcher) {
         joining.add(watcher);
         wake();
     }
 
-    /** Forgets a watcher that has gone. */
+    /** Queues a closed watcher for removal. */
     void leave(Watcher watcher) {
         leaving.add(watcher);
         wake();
@@ -105,17 +121,20 @@ final class FeedDispatcher implements Runnable {
         wake();
     }
 
-    /** Without watchers, a commit need not pay for waking this thread. */
+    /**
+     * Wakes the dispatcher after a block is published. Without live watchers it does nothing, which saves each commit
+     * the wake-up.
+     */
     private void published() {
         if (reader != null) {
             wake();
         }
     }
 
-    /** Never blocks, and does almost nothing while the dispatcher is awake. */
+    /** Wakes the dispatcher's thread. This never blocks, and is very cheap if the thread is already awake. */
     private void wake() {
-        rung = true;
-        Thread sleeper = asleep;
+        wakeRequested = true;
+        Thread sleeper = parkedThread;
         if (sleeper != null) {
             LockSupport.unpark(sleeper);
         }
@@ -124,7 +143,7 @@ final class FeedDispatcher implements Runnable {
     @Override
     public void run() {
         while (!stopped) {
-            rung = false;
+            wakeRequested = false;
             boolean idle = true;
             try {
                 idle = !step();
@@ -140,25 +159,28 @@ final class FeedDispatcher implements Runnable {
                 sleep();
             }
         }
-        feed(null);
+        switchFeed(null);
     }
 
     private void sleep() {
-        asleep = Thread.currentThread();
-        if (!rung && !stopped) {
+        parkedThread = Thread.currentThread();
+        if (!wakeRequested && !stopped) {
             LockSupport.parkNanos(this, TICK_NANOS);
         }
-        asleep = null;
+        parkedThread = null;
     }
 
-    /** Processes what is new. Returns whether there was anything to do. */
+    /**
+     * Applies the queued joins and leaves, and dispatches the next published block. Returns whether there was such a
+     * block.
+     */
     private boolean step() throws IOException {
-        feed(source.now());
+        switchFeed(source.now());
         for (Watcher gone; (gone = leaving.poll()) != null; ) {
             remove(gone);
         }
         for (Watcher next; (next = joining.poll()) != null; ) {
-            take(next);
+            makeLive(next);
         }
         FeedReader current = reader;
         LedgerFeed open = feed;
@@ -174,23 +196,26 @@ final class FeedDispatcher implements Runnable {
         return true;
     }
 
-    /** Switches to another feed if the database was reopened. */
-    private void feed(@Nullable LedgerFeed now) {
+    /**
+     * Switches to a new {@link LedgerFeed} if the database was reopened or closed, and hands all live watchers back to
+     * catch-up reading.
+     */
+    private void switchFeed(@Nullable LedgerFeed now) {
         LedgerFeed before = feed;
         if (now == before) {
             return;
         }
         if (before != null) {
-            before.removeBell(bell);
+            before.removeBell(publishListener);
         }
         markAllLagging();
         feed = now;
         if (now != null) {
-            now.addBell(bell);
+            now.addBell(publishListener);
         }
     }
 
-    /** Releases all watchers. They continue from the ledger, at their current positions. */
+    /** Hands all live watchers back to catch-up reading, from their current positions. */
     private void markAllLagging() {
         send();
         overfull.clear();
@@ -221,7 +246,7 @@ final class FeedDispatcher implements Runnable {
         if (source.now() == feed) {
             LOG.warn("The change stream cannot read published entries: {}", String.valueOf(e.getMessage()), e);
         }
-        // Each watcher tries again through CatchUp, and is cut if that fails too.
+        // Each watcher retries the read through CatchUpFeeder, which terminates its stream if that fails too.
         markAllLagging();
     }
 
@@ -235,7 +260,7 @@ final class FeedDispatcher implements Runnable {
         }
     }
 
-    private void take(Watcher watcher) throws IOException {
+    private void makeLive(Watcher watcher) throws IOException {
         LedgerFeed open = feed;
         if (watcher.isEnding()) {
             return;
@@ -275,16 +300,16 @@ final class FeedDispatcher implements Runnable {
             }
             TableName of = table;
             long sequence = blockEvents.sequence(i);
-            long behindHash = i == 0 ? before : blockEvents.shortHash();
+            long precedingHash = i == 0 ? before : blockEvents.shortHash();
             if (ofTable != null) {
                 ofTable.match(
                         block.array(),
                         leaf.keyOffset(),
                         leaf.keyLength(),
-                        watcher -> deliver(watcher, of, sequence, behindHash, blockEvents));
+                        watcher -> deliver(watcher, of, sequence, precedingHash, blockEvents));
             }
             if (!table.isSystem()) {
-                watchers.ofAllTables().forEach(watcher -> deliver(watcher, of, sequence, behindHash, blockEvents));
+                watchers.ofAllTables().forEach(watcher -> deliver(watcher, of, sequence, precedingHash, blockEvents));
             }
         }
         for (Watcher watcher : overfull) {
@@ -298,40 +323,43 @@ final class FeedDispatcher implements Runnable {
         }
     }
 
-    private void deliver(Watcher watcher, TableName table, long sequence, long behindHash, BlockEvents blockEvents) {
+    private void deliver(Watcher watcher, TableName table, long sequence, long precedingHash, BlockEvents blockEvents) {
         if (!watcher.isLive() || sequence < watcher.next()) {
             return;
         }
-        FeedPermissions.EntryVisibility extent = watcher.admit(table);
-        if (extent == FeedPermissions.EntryVisibility.NOTHING) {
+        FeedPermissions.EntryVisibility visibility = watcher.admit(table);
+        if (visibility == FeedPermissions.EntryVisibility.NOTHING) {
             return;
         }
-        SharedEvent event = blockEvents.eventOrFail(extent, watcher);
+        SharedEvent event = blockEvents.eventOrFail(visibility, watcher);
         if (watcher.offer(event)) {
             watcher.advanceTo(sequence + 1, blockEvents.shortHash());
             events.increment();
             if (watcher.mark()) {
-                marked.add(watcher);
+                pendingFlush.add(watcher);
             }
         } else {
             watcher.setLive(false);
-            watcher.advanceTo(sequence, behindHash);
+            watcher.advanceTo(sequence, precedingHash);
             overfull.add(watcher);
         }
     }
 
     private void send() {
-        int alone = Math.min(SENT_TO_ALONE, marked.size());
-        marked.forEach(Watcher::unmark);
-        flushWatchers(senders, marked.subList(alone, marked.size()));
-        marked.subList(0, alone).forEach(Watcher::send);
-        marked.clear();
+        int alone = Math.min(FLUSH_GROUP_SIZE, pendingFlush.size());
+        pendingFlush.forEach(Watcher::unmark);
+        flushWatchers(senders, pendingFlush.subList(alone, pendingFlush.size()));
+        pendingFlush.subList(0, alone).forEach(Watcher::send);
+        pendingFlush.clear();
     }
 
-    /** Lets other threads send the buffered events of watchers. */
+    /**
+     * Flushes the buffered events of watchers on the sender pool, in groups. If the pool has shut down, flushes them on
+     * the calling thread.
+     */
     static void flushWatchers(Executor senders, List<Watcher> many) {
-        for (int from = 0; from < many.size(); from += SENT_TO_ALONE) {
-            List<Watcher> part = List.copyOf(many.subList(from, Math.min(many.size(), from + SENT_TO_ALONE)));
+        for (int from = 0; from < many.size(); from += FLUSH_GROUP_SIZE) {
+            List<Watcher> part = List.copyOf(many.subList(from, Math.min(many.size(), from + FLUSH_GROUP_SIZE)));
             try {
                 senders.execute(() -> part.forEach(Watcher::send));
             } catch (RejectedExecutionException stopping) {
@@ -340,7 +368,9 @@ final class FeedDispatcher implements Runnable {
         }
     }
 
-    /** The position of a watcher; null while it is behind. Only for the dispatcher's thread. */
+    /**
+     * Returns a live watcher's position; null if the watcher is catching up. Must be called on the dispatcher's thread.
+     */
     @Nullable
     EventId positionOf(Watcher watcher) {
         LedgerFeed open = feed;

@@ -9,11 +9,13 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an event says about an entry. Members send it to each other. The arrays must not be changed.
+ * A ledger entry with the fields that a change stream event needs. Cluster members send this record to each other. Its
+ * arrays must not be modified.
  *
- * @param block the {@link EventId#shortHash} of its block
- * @param value null for a deletion, and if the value is erased, withheld or not wanted
- * @param erasure as {@link LedgerFeed#erasedBy} if the value is erased, otherwise null
+ * @param block the {@link EventId#shortHash} of the entry's block
+ * @param value null for a delete, and if the value is erased, withheld or not requested
+ * @param erasure the sequence of the erasure if the value was requested but is erased (see
+ *     {@link LedgerFeed#erasedBy}); otherwise null
  */
 public record FeedEntry(
         long sequence,
@@ -29,7 +31,7 @@ public record FeedEntry(
         String author) {
     private static final int OVERHEAD = 256;
 
-    /** Reads the entry with this index and leaf from a block. */
+    /** Reads the entry at an index in a block, given its already parsed leaf. */
     static FeedEntry read(LedgerFeed feed, LedgerBlock block, int index, EntryLeaf leaf, boolean withValue)
             throws IOException {
         long sequence = block.header().firstSequence() + index;
@@ -50,12 +52,12 @@ public record FeedEntry(
                 leaf.author());
     }
 
-    /** About how much memory it takes. */
+    /** Returns the approximate heap size of this entry, in bytes. */
     int bytes() {
         return OVERHEAD + key.length + author.length() + (value == null ? 0 : value.length);
     }
 
-    /** The position of a watcher that has received it. */
+    /** Returns the stream position directly after this entry. */
     FeedPosition after() {
         return new FeedPosition(sequence + 1, block);
     }

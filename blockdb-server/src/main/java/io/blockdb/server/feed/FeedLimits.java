@@ -5,16 +5,16 @@ import io.blockdb.server.config.ServerConfig;
 import java.time.Duration;
 
 /**
- * The limits of the feed.
+ * The resource limits and timeouts of the change stream.
  *
- * @param watchers maximum number of watchers; further ones are refused
- * @param bytesPerWatcher maximum bytes buffered for one watcher; a longer event is buffered alone
- * @param bytes maximum bytes buffered for all watchers; a longer event is buffered alone. An event that several
- *     watchers wait for counts once
- * @param heartbeat time without an event after which a watcher gets a heartbeat
- * @param stall time after which a watcher that does not read is cut
- * @param renewal interval at which the rights of watchers are checked again
- * @param workers number of threads that read for watchers that are behind, and also of those that help to send
+ * @param watchers the maximum number of watchers; further ones are rejected
+ * @param bytesPerWatcher the maximum number of bytes buffered for one watcher; a larger event is buffered alone
+ * @param bytes the maximum number of bytes buffered for all watchers; a larger event is buffered alone. An event shared
+ *     by several watchers counts once
+ * @param heartbeat the idle time after which a watcher is sent a heartbeat
+ * @param stall the time after which a watcher that reads nothing is disconnected
+ * @param renewal the interval at which watchers' credentials and permissions are checked again
+ * @param workers the size of each of the two thread pools, for catch-up reading and for sending
  */
 public record FeedLimits(
         int watchers,
@@ -31,7 +31,10 @@ public record FeedLimits(
     private static final Duration RENEWAL = Duration.ofSeconds(5);
     private static final int WORKERS = 2;
 
-    /** The limits from the settings. The total number of bytes depends on the maximum heap size. */
+    /**
+     * Returns the limits from the server's settings. The total buffer size is a sixteenth of the maximum heap size,
+     * between 16 and 64 MiB.
+     */
     public static FeedLimits of(ServerConfig config) {
         long bytes =
                 Math.max(BYTES_LEAST, Math.min(BYTES_MOST, Runtime.getRuntime().maxMemory() / PART_OF_HEAP));

@@ -4,48 +4,55 @@ import io.blockdb.service.MemoryBudget;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits the memory for events that wait to be sent.
+ * Limits the total memory of the change stream events that are buffered for sending.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class FeedMemoryBudget {
     private final long max;
     private final MemoryBudget.Account memory;
-    private final AtomicLong taken = new AtomicLong();
+    private final AtomicLong reserved = new AtomicLong();
 
-    /** @param memory counts the same bytes against the budget of the whole server */
+    /**
+     * Creates a budget of {@code max} bytes.
+     *
+     * @param memory the account that charges the same bytes to the server-wide budget
+     */
     FeedMemoryBudget(long max, MemoryBudget.Account memory) {
         this.max = max;
         this.memory = memory;
     }
 
-    /** Takes this many bytes if they are available, or if nothing else is taken. */
+    /**
+     * Reserves bytes if they are available, and returns whether it did. Always succeeds if nothing else is reserved, so
+     * that an oversized event can still be sent.
+     */
     boolean tryAcquire(int bytes) {
-        long before = taken.getAndAdd(bytes);
+        long before = reserved.getAndAdd(bytes);
         if ((before + bytes <= max && memory.tryTake(bytes)) || before == 0) {
             return true;
         }
-        taken.addAndGet(-bytes);
+        reserved.addAndGet(-bytes);
         return false;
     }
 
-    /** Takes this many bytes even if they are not available. Only for a few bytes. */
+    /** Reserves bytes even if that exceeds the budget. Use this only for small amounts. */
     void forceAcquire(int bytes) {
-        taken.addAndGet(bytes);
+        reserved.addAndGet(bytes);
     }
 
-    /** Releases bytes. */
+    /** Returns reserved bytes to this budget and to the server-wide one. */
     void release(long bytes) {
-        taken.addAndGet(-bytes);
+        reserved.addAndGet(-bytes);
         memory.give(bytes);
     }
 
-    /** Whether more than half is taken. */
+    /** Returns whether more than half of the budget is reserved. */
     boolean isShort() {
-        return taken.get() > max / 2;
+        return reserved.get() > max / 2;
     }
 
     long usedBytes() {
-        return taken.get();
+        return reserved.get();
     }
 }

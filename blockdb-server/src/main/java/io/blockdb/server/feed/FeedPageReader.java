@@ -15,14 +15,18 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads pages from a ledger of this server. They have no erased or withheld values.
+ * Serves pages of change stream entries from a shard's replica on this server. The pages contain no erased or withheld
+ * values.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class FeedPageReader implements ShardSource {
-    /** Bytes of blocks after which a page ends, however few entries it has. */
+    /** The number of bytes of scanned blocks after which a page ends, however few entries have matched. */
     private static final long SCAN_BYTES = 1 << 20;
-    /** It is short, because a replica cannot move away during a call. */
+    /**
+     * The timeout of a long poll for new entries. It is short, because a replica cannot move to another member during a
+     * call.
+     */
     private static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final LedgerFeed feed;
@@ -41,15 +45,15 @@ final class FeedPageReader implements ShardSource {
     public long await(long sequence) {
         long deadline = System.nanoTime() + WAIT_NANOS;
         Thread waiter = Thread.currentThread();
-        Runnable bell = () -> LockSupport.unpark(waiter);
-        feed.addBell(bell);
+        Runnable publishListener = () -> LockSupport.unpark(waiter);
+        feed.addBell(publishListener);
         try {
             while (feed.entries() <= sequence && deadline - System.nanoTime() > 0 && !waiter.isInterrupted()) {
                 LockSupport.parkNanos(this, deadline - System.nanoTime());
             }
             return feed.entries();
         } finally {
-            feed.removeBell(bell);
+            feed.removeBell(publishListener);
         }
     }
 
@@ -59,8 +63,9 @@ final class FeedPageReader implements ShardSource {
     }
 
     /**
-     * Reads from a replica of any release. An older one cannot select a list of tables, so such a watch waits for its
-     * update.
+     * Reads a page from a replica of any release, falling back to {@link ShardSource#read} without batch boundaries. An
+     * older replica cannot filter by a list of tables, so such a watch keeps failing with {@link NotServedException}
+     * until the replica is upgraded.
      */
     static BatchPage readFrom(ShardSource source, Query query, List<TableName> listed) throws IOException {
         try {
@@ -72,7 +77,8 @@ final class FeedPageReader implements ShardSource {
         }
         Page unmarked = source.read(query);
         try {
-            // The replica may only have lagged.
+            // The first call may have failed only because the replica lagged, so try again before concluding that it is
+            // of an older release.
             return source.readBatches(query, listed);
         } catch (NotServedException olderRelease) {
             return new BatchPage(unmarked, null);
@@ -100,7 +106,7 @@ final class FeedPageReader implements ShardSource {
         return new PendingPage(query, listed).through();
     }
 
-    /** A page that is being filled. */
+    /** Builds one page of the response to a {@link Query}. */
     private final class PendingPage {
         private final Query query;
         private final @Nullable WatchFilter selection;
@@ -133,7 +139,10 @@ final class FeedPageReader implements ShardSource {
             return new BatchPage(new Page(entries, end, Page.NEVER), joined);
         }
 
-        /** Reads only the blocks of these entries, which are all that are selected before {@code limit}. */
+        /**
+         * Builds the page from only the blocks that contain the given sequences. These must include every matching
+         * entry before the sequence {@code limit}.
+         */
         BatchPage some(long[] sequences, long limit) throws IOException {
             for (long sequence : sequences) {
                 if (sequence >= end.next()) {
@@ -147,7 +156,10 @@ final class FeedPageReader implements ShardSource {
             return new BatchPage(new Page(entries, FeedPosition.before(feed, limit), Page.NEVER), joined);
         }
 
-        /** Adds the selected entries of a block, batch by batch. Returns false if the page is full before its end. */
+        /**
+         * Adds a block's matching entries to the page, one whole batch at a time. Returns false if the page fills up
+         * before the end of the block.
+         */
         private boolean add(LedgerBlock block) throws IOException {
             if (scanned >= SCAN_BYTES) {
                 return false;

@@ -7,27 +7,28 @@ import io.blockdb.server.security.ForbiddenException;
 import java.io.IOException;
 
 /**
- * What a watcher may see of the entries in a table. This is checked for every entry, so it should be fast.
+ * Determines how much of each table's entries a change stream watcher may see. It is consulted for every entry, so it
+ * should be fast.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 @FunctionalInterface
 public interface FeedPermissions {
     /** How much of an entry a watcher may see. */
     enum EntryVisibility {
-        /** Nothing, not even that it exists. */
+        /** The watcher sees nothing, not even that the entry exists. */
         NOTHING,
-        /** Its key, kind, time and author, but not its value. */
+        /** The watcher sees the entry's key, kind, time and author, but not its value. */
         WITHOUT_VALUE,
-        /** Everything. */
+        /** The watcher sees the whole entry, including its value. */
         WITH_VALUE
     }
 
     /**
-     * The rights of a caller who begins to watch.
+     * Authorises a new watch, records it in the read audit log, and returns its permissions.
      *
-     * @param values whether it wants values
-     * @throws ForbiddenException if it may see nothing of a table that it names
+     * @param values whether the caller has requested values
+     * @throws ForbiddenException if the filter names a table of which the caller may see nothing
      */
     static FeedPermissions of(AccessGuard guard, WatchFilter selection, boolean values) {
         TableName only = selection.table();
@@ -46,10 +47,10 @@ public interface FeedPermissions {
         return new CallerFeedPermissions(guard, selection.named(), values);
     }
 
-    /** How much the watcher may see of the entries in a table. */
+    /** Returns how much the watcher may see of a table's entries. */
     EntryVisibility of(TableName table);
 
-    /** False if {@link #of} never allows values. Then other members need not send them. */
+    /** Returns false if {@link #of} never allows values, so that other members need not send them. */
     default boolean wantsValues() {
         return true;
     }

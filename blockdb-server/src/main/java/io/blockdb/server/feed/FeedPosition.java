@@ -4,13 +4,16 @@ import io.blockdb.db.LedgerFeed;
 import java.io.IOException;
 
 /**
- * A position in one ledger.
+ * A change stream position in one ledger.
  *
- * @param next as {@link EventId#next}
- * @param block as {@link EventId#block}
+ * @param next the sequence of the first entry that has not been processed
+ * @param block the {@link EventId#shortHash} of the block that contains entry {@code next - 1}; 0 if {@code next} is 0
  */
 record FeedPosition(long next, long block) {
-    /** The position before an entry, or at the end of the ledger. */
+    /**
+     * Returns the position directly before the entry with the sequence {@code next}. Pass the ledger's entry count for
+     * the position at its end.
+     */
     static FeedPosition before(LedgerFeed feed, long next) throws IOException {
         return new FeedPosition(next, next == 0 ? 0 : EventId.shortHash(feed.blockHash(next - 1)));
     }

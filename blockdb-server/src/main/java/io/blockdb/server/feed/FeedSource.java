@@ -4,13 +4,17 @@ import io.blockdb.db.LedgerFeed;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides the feed of the database that is currently open. A different object means that the database was reopened.
+ * Provides the {@link LedgerFeed} of the currently open database. A different instance means that the database was
+ * reopened.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 @FunctionalInterface
 public interface FeedSource {
-    /** The feed of the open database; null if none is open. Returns the same object while the same database is open. */
+    /**
+     * Returns the {@link LedgerFeed} of the open database; null if none is open. The instance stays the same until the
+     * database is reopened.
+     */
     @Nullable
     LedgerFeed now();
 }

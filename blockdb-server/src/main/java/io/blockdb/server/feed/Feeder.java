@@ -6,18 +6,21 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
 /**
- * Puts entries into the buffers of watchers. The {@link Feed} looks after their connections, limits and rights.
+ * Reads entries from one ledger or from all shards, and delivers them to the watchers' buffers. The {@link Feed}
+ * handles the watchers' connections, limits and permissions.
  *
- * <p>Threading: any thread, except for {@link #heartbeat}.
+ * <p>Threading: thread-safe, except for {@link #heartbeat}.
  */
 interface Feeder {
     /**
-     * What a feeder uses of its feed.
+     * The threads and callbacks that the {@link Feed} provides to its feeder.
      *
-     * @param workers threads for tasks that wait only for the disk
-     * @param senders threads that help to send
-     * @param events counts the events handed to watchers
-     * @param tick the feeder runs it several times a second
+     * @param workers the pool for tasks that block only on the disk
+     * @param senders the pool that flushes watchers' buffers
+     * @param events counts the events delivered to watchers' buffers
+     * @param behind takes over watchers that have fallen behind
+     * @param cutter terminates a watcher's stream with an error
+     * @param tick periodic maintenance, which the feeder must run several times a second
      */
     record FeedContext(
             ScheduledThreadPoolExecutor workers,
@@ -27,18 +30,21 @@ interface Feeder {
             CatchUpFeeder.StreamTerminator cutter,
             Runnable tick) {}
 
-    /** Finds out where a watch starts. The result puts its watcher there, and gives it the opening of the stream. */
+    /**
+     * Resolves and validates the starting position of a watch. The returned action moves a new watcher to that
+     * position, and buffers the stream's opening message.
+     */
     Consumer<Watcher> open(WatchParameters request) throws WatchRefusedException, IOException;
 
-    /** Continues to feed a watcher that is new or behind. */
+    /** Schedules catch-up reading for a watcher that is new or has fallen behind. */
     void feed(Watcher watcher);
 
-    /** Adds a heartbeat to the buffer of a watcher. Only the tick may call this. */
+    /** Adds a heartbeat to a watcher's buffer. Must be called only from {@link FeedContext#tick}. */
     void heartbeat(Watcher watcher);
 
-    /** Forgets a watcher that has gone. */
+    /** Unregisters a closed watcher. */
     void leave(Watcher watcher);
 
-    /** Stops its threads. */
+    /** Stops the feeder's threads. */
     void close();
 }

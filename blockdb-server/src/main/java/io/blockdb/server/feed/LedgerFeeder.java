@@ -6,7 +6,10 @@ import io.blockdb.db.LedgerFeed;
 import java.io.IOException;
 import java.util.function.Consumer;
 
-/** Feeds the watchers of a server with one ledger, through {@link CatchUpFeeder} and the {@link FeedDispatcher}. */
+/**
+ * The {@link Feeder} of an unsharded server. The {@link CatchUpFeeder} serves lagging watchers, and the
+ * {@link FeedDispatcher} those that have caught up.
+ */
 final class LedgerFeeder implements Feeder {
     private final FeedSource source;
     private final CatchUpFeeder catchUp;
@@ -61,8 +64,8 @@ final class LedgerFeeder implements Feeder {
 
     @Override
     public void heartbeat(Watcher watcher) {
-        EventId place = dispatcher.positionOf(watcher);
-        watcher.heartbeat(place == null ? null : place.toString());
+        EventId position = dispatcher.positionOf(watcher);
+        watcher.heartbeat(position == null ? null : position.toString());
     }
 
     @Override

@@ -8,9 +8,10 @@ import io.blockdb.server.node.UnavailableException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides the feed of the database that a node has currently open.
+ * Provides the {@link LedgerFeed} of a node's open database, and creates a new one each time the node reopens the
+ * database.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class NodeFeedSource implements FeedSource {
     private final Node node;
@@ -21,7 +22,6 @@ public final class NodeFeedSource implements FeedSource {
     @GuardedBy("this")
     private @Nullable LedgerFeed feed;
 
-    /** Creates the source for a node. */
     public NodeFeedSource(Node node) {
         this.node = node;
     }

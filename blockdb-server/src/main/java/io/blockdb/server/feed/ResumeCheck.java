@@ -6,17 +6,17 @@ import io.blockdb.server.feed.WatchRefusedException.Reason;
 import java.io.IOException;
 
 /**
- * Checks whether a watcher can continue from its last position. The ledger must be the same, must reach that position,
- * and must have the same block before it. Otherwise the ledger has lost entries that the watcher received, for example
- * because an older backup was restored, and continuing would hide that.
+ * Checks whether a change stream can resume from a watcher's last position. The ledger must be the same, must reach
+ * that position, and must have the same block before it. Otherwise the ledger has lost entries that the watcher
+ * received, for example because an older backup was restored, and resuming would hide that.
  */
 final class ResumeCheck {
     private ResumeCheck() {}
 
     /**
-     * Checks a position.
+     * Checks that an event id denotes a position in this ledger's history.
      *
-     * @throws WatchRefusedException if the watcher cannot continue there
+     * @throws WatchRefusedException if the watcher cannot resume there
      */
     static void check(LedgerFeed feed, EventId id) throws WatchRefusedException, IOException {
         LedgerId ledger = feed.ledgerId();

@@ -9,44 +9,54 @@ import java.util.Queue;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * One turn of a watcher that is behind. It reads pages of its ledgers and merges them by block time. It drops the
- * entries that the watcher does not take, so a watcher that waits needs only its buffer.
+ * One bounded round of catch-up reading for a lagging watcher in a sharded cluster. It fetches pages from the watched
+ * shards, and delivers their entries by a k-way merge on block timestamps. Entries that do not fit the watcher's buffer
+ * are discarded and fetched again later, so a waiting watcher holds no memory beyond its buffer.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 final class ShardCatchUpStep {
     private static final int PAGE_BYTES = 256 << 10;
     private static final int ALL_PAGES_BYTES = 2 << 20;
-    /** After about this many pages of each ledger, other watchers have their turn. */
+    /** The approximate number of pages per shard after which a round ends, so that other watchers get their turn. */
     private static final int PAGES = 4;
 
     private final ShardCircuitBreaker sources;
     private final ShardTailDispatcher tails;
     private final Watcher watcher;
     private final WatchProgress progress;
-    private final LongAdder handed;
+    private final LongAdder deliveredEvents;
 
     ShardCatchUpStep(
             ShardCircuitBreaker sources,
             ShardTailDispatcher tails,
             Watcher watcher,
             WatchProgress progress,
-            LongAdder handed) {
+            LongAdder deliveredEvents) {
         this.sources = sources;
         this.tails = tails;
         this.watcher = watcher;
         this.progress = progress;
-        this.handed = handed;
+        this.deliveredEvents = deliveredEvents;
     }
 
-    /** The entries of a page that the watcher has yet to get. */
+    /**
+     * One input of the merge: the entries of a shard's page that have not been delivered yet.
+     *
+     * @param lane the watcher's position in that shard
+     * @param end the position at the end of the page
+     * @param nextTime the block timestamp at which the shard's next page begins; see {@link ShardSource.Page}
+     */
     private record PageRemainder(
             WatchProgress.WatchCursor lane, Queue<ShardEvent> entries, FeedPosition end, long nextTime) {
         long time() {
             return entries.isEmpty() ? nextTime : entries.element().entry.timestamp();
         }
 
-        /** Moves the watcher past the end of the page once it has all entries. */
+        /**
+         * Advances the watcher's position to the end of the page if all its entries have been delivered, and returns
+         * this remainder.
+         */
         PageRemainder settled() {
             if (entries.isEmpty()) {
                 lane.advance(end);
@@ -56,25 +66,26 @@ final class ShardCatchUpStep {
     }
 
     CatchUpFeeder.Outcome run() throws IOException {
-        Queue<PageRemainder> rests = new PriorityQueue<>(
+        Queue<PageRemainder> remainders = new PriorityQueue<>(
                 Comparator.comparingLong(PageRemainder::time).thenComparingInt(remainder -> remainder.lane.shard));
         for (WatchProgress.WatchCursor cursor : progress.cursors()) {
-            rests.add(read(cursor, false));
+            remainders.add(read(cursor, false));
         }
-        for (int pagesLeft = PAGES * rests.size(); !watcher.isEnding(); ) {
-            PageRemainder oldest = rests.remove();
+        for (int pagesLeft = PAGES * remainders.size(); !watcher.isEnding(); ) {
+            PageRemainder oldest = remainders.remove();
             if (!oldest.entries.isEmpty()) {
                 if (!deliver(oldest.entries.remove())) {
                     return CatchUpFeeder.Outcome.FULL;
                 }
-                rests.add(oldest.settled());
+                remainders.add(oldest.settled());
             } else if (oldest.nextTime == ShardSource.Page.NEVER) {
                 return CatchUpFeeder.Outcome.UP_TO_DATE;
             } else if (pagesLeft-- == 0) {
                 break;
             } else {
-                // A large batch is read only when nothing else can be sent, so that the slice holds one at a time.
-                rests.add(read(oldest.lane, true));
+                // Allow an oversized batch only now that nothing else can be sent, so that a round holds at most one at
+                // a time.
+                remainders.add(read(oldest.lane, true));
             }
         }
         watcher.heartbeat(progress.id());
@@ -82,11 +93,11 @@ final class ShardCatchUpStep {
     }
 
     private boolean deliver(ShardEvent event) {
-        if (progress.deliver(watcher, event, handed)) {
+        if (progress.deliver(watcher, event, deliveredEvents)) {
             return true;
         }
         watcher.send();
-        return progress.deliver(watcher, event, handed);
+        return progress.deliver(watcher, event, deliveredEvents);
     }
 
     private PageRemainder read(WatchProgress.WatchCursor cursor, boolean oversize) throws IOException {

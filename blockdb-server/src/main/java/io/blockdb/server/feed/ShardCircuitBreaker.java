@@ -8,12 +8,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Keeps a shard that is down from taking all threads. After a call has found no replica, one call at a time looks for
- * one, and the others fail at once.
+ * A per-shard circuit breaker that keeps an unavailable shard from tying up all threads. After a call has found no
+ * replica, only one call at a time probes the shard, and the others fail immediately.
  */
 final class ShardCircuitBreaker {
     private final ShardSources sources;
-    /** By shard, why its last call has failed. */
+    /** The shards that are considered unavailable, each with the error message of its last call. */
     private final Map<Integer, String> down = new ConcurrentHashMap<>();
 
     private final Set<Integer> probed = ConcurrentHashMap.newKeySet();
@@ -22,7 +22,10 @@ final class ShardCircuitBreaker {
         this.sources = sources;
     }
 
-    /** As {@link ShardSources#call}. */
+    /**
+     * Calls any replica of a shard like {@link ShardSources#call}, but fails immediately if the shard is unavailable
+     * and another call is already probing it.
+     */
     <R> R call(int shard, ShardService.Call<ShardSource, R> call) throws IOException {
         String reason = down.get(shard);
         if (reason != null && !probed.add(shard)) {

@@ -8,33 +8,37 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry of a shard on its way to watchers. Each watcher has its own event id, but all share the data.
+ * A shard's entry that is being delivered to watchers. Each watcher gets its own event id, but the encoded body is
+ * shared.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class ShardEvent {
-    /** The time of a ledger never goes back, so this keeps the order of each. */
+    /**
+     * Orders events by block timestamp, shard and sequence. A ledger's timestamps never decrease, so this preserves the
+     * order within each shard.
+     */
     static final Comparator<ShardEvent> BY_TIME = Comparator.<ShardEvent>comparingLong(event -> event.entry.timestamp())
             .thenComparingInt(event -> event.shard)
             .thenComparingLong(event -> event.entry.sequence());
 
     final int shard;
     final FeedEntry entry;
-    private final EncodedEventCache forms = new EncodedEventCache();
+    private final EncodedEventCache encoded = new EncodedEventCache();
 
-    /** Whether the replica has said where batches end. */
-    private final boolean marked;
+    /** Whether the replica reported batch boundaries, which a replica of an older release does not. */
+    private final boolean hasBatchBoundaries;
 
     private final @Nullable ShardEvent nextOfBatch;
 
-    private ShardEvent(int shard, FeedEntry entry, boolean marked, @Nullable ShardEvent nextOfBatch) {
+    private ShardEvent(int shard, FeedEntry entry, boolean hasBatchBoundaries, @Nullable ShardEvent nextOfBatch) {
         this.shard = shard;
         this.entry = entry;
-        this.marked = marked;
+        this.hasBatchBoundaries = hasBatchBoundaries;
         this.nextOfBatch = nextOfBatch;
     }
 
-    /** The events of a page, in its order. */
+    /** Converts a page's entries to events in the same order, linking each to the next event of its batch. */
     static Queue<ShardEvent> of(int shard, ShardSource.BatchPage batches) {
         List<FeedEntry> entries = batches.page().entries();
         List<Boolean> joined = batches.joined();
@@ -46,21 +50,25 @@ final class ShardEvent {
         return events;
     }
 
-    /** Frees the encoded data. */
+    /** Discards the cached encodings of this event. */
     void clear() {
-        forms.clear();
+        encoded.clear();
     }
 
-    /** The event from its data on. */
+    /** Returns the encoded body of this event for a watcher, without the prefix that contains the event id. */
     SharedEvent data(LedgerId ledger, boolean withValue, Watcher watcher) {
-        EventFormat form = watcher.form();
+        EventFormat format = watcher.form();
         boolean batchEnd = endsBatchFor(watcher);
-        SharedEvent data = forms.find(form, withValue, batchEnd);
+        SharedEvent data = encoded.find(format, withValue, batchEnd);
         if (data != null) {
             return data;
         }
         boolean shown = withValue && !entry.table().isWithheld();
-        return forms.add(form, withValue, batchEnd, form.data(entry, ledger, true, shown, marked ? batchEnd : null));
+        return encoded.add(
+                format,
+                withValue,
+                batchEnd,
+                format.data(entry, ledger, true, shown, hasBatchBoundaries ? batchEnd : null));
     }
 
     private boolean endsBatchFor(Watcher watcher) {

@@ -27,33 +27,46 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Feeds the watchers of a cluster with shards. One thread follows each watched shard, and passes its new entries to the
- * {@link ShardTailDispatcher}. A watcher that is behind gets {@link ShardCatchUpStep}s until the tails take it over.
- * Every read names its position and goes to any replica, so nothing here notices that a shard moves.
+ * The {@link Feeder} of a sharded cluster. One thread tails each watched shard, and passes its new entries to the
+ * {@link ShardTailDispatcher}. A lagging watcher is served by {@link ShardCatchUpStep}s until that dispatcher takes it
+ * over. Every read carries its position and can go to any replica, so moving a shard between members needs no handling
+ * here.
  */
 final class ShardFeeder implements Feeder {
     private static final Logger LOG = LoggerFactory.getLogger(ShardFeeder.class);
 
     private static final long TICK_MILLIS = 100;
     private static final long PAUSE_MILLIS = 500;
-    /** Watchers are cut if a shard answers this many reads in a row with an error. */
+    /**
+     * The number of consecutive failed reads of a shard after which its watchers' streams are terminated. Finding no
+     * available replica does not count.
+     */
     private static final int FAILURES_MAX = 20;
 
     private static final int PAGE_BYTES = 256 << 10;
-    /** A page may hold one very large batch, so only this many shards are read at once. */
+    /**
+     * The maximum number of shards from which pages of new entries are fetched concurrently. This bounds memory,
+     * because a page may hold one very large batch.
+     */
     private static final int PAGES_AT_ONCE = 4;
 
     private final ShardSources sources;
-    /** A shard without a majority can be read, but no watch can start in it. */
+    /**
+     * The circuit breaker for starting watches. It is separate from that for reads, because a shard without a quorum
+     * can still be read, but cannot start a watch.
+     */
     private final ShardCircuitBreaker starts;
 
     private final ShardCircuitBreaker reads;
     private final FeedContext host;
     private final ShardTailDispatcher tails;
     private final Map<Watcher, WatchProgress> watchers = new ConcurrentHashMap<>();
-    private final Semaphore pages = new Semaphore(PAGES_AT_ONCE, true);
+    private final Semaphore pagePermits = new Semaphore(PAGES_AT_ONCE, true);
     private final ExecutorService perShard = Executors.newCachedThreadPool(DaemonThreads.numbered("feed-shard-"));
-    /** They wait for other members. The workers of the feed must not, because they renew rights. */
+    /**
+     * The pool for catch-up steps, which block on other members. They must not run on the {@link Feed}'s workers, which
+     * also recheck permissions.
+     */
     private final ScheduledThreadPoolExecutor mergers;
 
     private final ScheduledFuture<?> ticks;
@@ -89,15 +102,15 @@ final class ShardFeeder implements Feeder {
         return () -> new WatchProgress.WatchCursor(shard, ledger, starts.call(shard, source -> source.start(sequence)));
     }
 
-    /** Asks all shards at once. */
-    private WatchProgress start(List<Callable<WatchProgress.WatchCursor>> questions)
+    /** Queries all watched shards in parallel for their starting positions. */
+    private WatchProgress start(List<Callable<WatchProgress.WatchCursor>> startCalls)
             throws WatchRefusedException, IOException {
         try {
-            List<WatchProgress.WatchCursor> lanes = new ArrayList<>();
-            for (Future<WatchProgress.WatchCursor> answer : perShard.invokeAll(questions)) {
-                lanes.add(answer.get());
+            List<WatchProgress.WatchCursor> cursors = new ArrayList<>();
+            for (Future<WatchProgress.WatchCursor> result : perShard.invokeAll(startCalls)) {
+                cursors.add(result.get());
             }
-            return new WatchProgress(lanes);
+            return new WatchProgress(cursors);
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
             throw WatchRefusedException.notOpen();
@@ -125,12 +138,12 @@ final class ShardFeeder implements Feeder {
         }
     }
 
-    /** Reads the new entries of a shard for as long as somebody watches it. */
+    /** Tails a shard, publishing its new entries until no watcher is left. */
     private void follow(int shard) {
         int failures = 0;
         for (FeedPosition end; !perShard.isShutdown() && (end = tails.endOrDrop(shard)) != null; ) {
             try {
-                readOn(shard, end);
+                readNewEntries(shard, end);
                 failures = 0;
             } catch (IOException | RuntimeException e) {
                 LOG.debug("The change stream cannot read shard {}, trying again", shard, e);
@@ -142,17 +155,17 @@ final class ShardFeeder implements Feeder {
         }
     }
 
-    private void readOn(int shard, FeedPosition end) throws IOException {
+    private void readNewEntries(int shard, FeedPosition end) throws IOException {
         if (sources.call(shard, source -> source.await(end.next())) <= end.next()) {
             return;
         }
         ShardSource.Query query = new ShardSource.Query(end, end.next() + 1, null, PAGE_BYTES, true);
-        pages.acquireUninterruptibly();
+        pagePermits.acquireUninterruptibly();
         try {
             tails.publish(ShardEvent.of(
                     shard, sources.call(shard, source -> FeedPageReader.readFrom(source, query, List.of()))));
         } finally {
-            pages.release();
+            pagePermits.release();
         }
     }
 
@@ -203,9 +216,9 @@ final class ShardFeeder implements Feeder {
         return outcome == CatchUpFeeder.Outcome.UP_TO_DATE ? tails.join(watcher, progress) : outcome;
     }
 
-    private void terminate(List<Watcher> starved, Exception cause) {
-        LOG.error("Closing {} change streams, because a shard cannot be read", starved.size(), cause);
-        for (Watcher watcher : starved) {
+    private void terminate(List<Watcher> affected, Exception cause) {
+        LOG.error("Closing {} change streams, because a shard cannot be read", affected.size(), cause);
+        for (Watcher watcher : affected) {
             host.cutter().terminate(watcher, ErrorCode.INTERNAL, "a shard cannot be read; see the server's log");
         }
     }

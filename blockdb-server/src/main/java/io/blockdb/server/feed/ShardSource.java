@@ -6,61 +6,74 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a replica of a shard offers to the feeds of all members. It keeps nothing between calls, so any replica can
- * answer the next one. A replica that cannot answer now throws {@link io.blockdb.service.NotServedException}.
+ * The remote interface through which any member's change stream reads from a shard's replica. It is stateless, so any
+ * replica can serve the next call. A replica that currently cannot do so throws
+ * {@link io.blockdb.service.NotServedException}.
  */
 interface ShardSource {
     /**
-     * Where a watch starts.
+     * The starting point of a watch in one shard.
      *
-     * @param position the position that was asked for, or the end of the ledger if that comes first
-     * @param end the end of the ledger
+     * @param position the requested position, or the end of the ledger if that comes first
+     * @param end the position at the end of the ledger
      */
     record Start(FeedPosition position, FeedPosition end) {}
 
-    /** A {@link WatchFilter}, and whether its values are wanted. */
+    /** The wire form of a {@link WatchFilter}, with a flag for whether to send values. */
     record Filter(@Nullable TableName table, byte @Nullable [] key, byte @Nullable [] prefix, boolean values) {}
 
     /**
-     * A request for a page.
+     * A request for a page of entries.
      *
-     * @param known a replica with fewer entries than this must not answer
-     * @param filter null for the entries of all tables, also of system tables
-     * @param bytes the most that the entries may take
-     * @param oversize whether the first batch may take more, if it is in the first block
+     * @param from the position at which the page begins
+     * @param known the number of entries that the ledger is known to have. A replica with fewer must reject the request
+     * @param filter selects the entries; null for all tables, including system tables
+     * @param bytes the maximum total size of the page's entries
+     * @param oversize whether the page's first batch may exceed {@code bytes}, provided that it is in the first block
      */
     record Query(FeedPosition from, long known, @Nullable Filter filter, int bytes, boolean oversize) {}
 
     /**
-     * The selected entries up to a position.
+     * A page of the entries that match a query.
      *
-     * @param nextTime the block time of the next entry that may be selected, or {@link #NEVER} at the end of the ledger
+     * @param end the position up to which the ledger was scanned, where the next page begins
+     * @param nextTime the block timestamp of the next entry that may match, in microseconds since the Unix epoch;
+     *     {@link #NEVER} at the end of the ledger
      */
     record Page(List<FeedEntry> entries, FeedPosition end, long nextTime) {
         static final long NEVER = Long.MAX_VALUE;
     }
 
     /**
-     * A page that ends where a batch does.
+     * A page of entries with its batch boundaries. It never ends in the middle of a batch.
      *
-     * @param joined for each entry, whether the next one of the page belongs to the same batch. Null if that is not
-     *     known
+     * @param joined for each entry, whether the page's next entry belongs to the same batch; null if the replica did
+     *     not report this
      */
     record BatchPage(Page page, @Nullable List<Boolean> joined) {}
 
-    /** Finds the position before an entry, once the replica has everything that was committed before the call. */
+    /**
+     * Returns the position before the entry with a sequence, after the replica has applied everything that was
+     * committed before the call.
+     */
     Start start(long sequence) throws IOException;
 
-    /** Waits up to a second for an entry. Returns the length of the ledger. */
+    /**
+     * Waits up to one second for the entry with a sequence to be published (a long poll), and returns the ledger's
+     * entry count.
+     */
     long await(long sequence) throws IOException;
 
     /**
-     * Reads a limited part of the ledger.
+     * Reads one bounded page of matching entries, with their batch boundaries.
      *
-     * @param listed unless it is empty, these tables are selected in place of what the filter selects
+     * @param listed if not empty, selects all entries of these tables instead of the filter's table, key and prefix
      */
     BatchPage readBatches(Query query, List<TableName> listed) throws IOException;
 
-    /** As {@link #readBatches}, between members of which one does not know that. */
+    /**
+     * Reads one page without batch boundaries. This is for calls between members of which one runs a release that lacks
+     * {@link #readBatches}.
+     */
     Page read(Query query) throws IOException;
 }

@@ -5,21 +5,21 @@ import io.blockdb.raft.ShardService;
 import java.io.IOException;
 
 /**
- * The way to the shards, wherever they are.
+ * Routes the change stream's calls to a replica of each shard, on whichever member it is.
  *
- * <p>Threading: any thread. Calls block.
+ * <p>Threading: thread-safe. Calls block.
  */
 interface ShardSources {
-    /** The number of shards. */
+    /** Returns the number of shards in the database. */
     int count();
 
-    /** The ledger of a shard. */
+    /** Returns the id of a shard's ledger. */
     LedgerId ledger(int shard) throws IOException;
 
     /**
-     * Calls some replica of a shard.
+     * Runs a call on any available replica of a shard.
      *
-     * @throws io.blockdb.service.NotServedException if none answers
+     * @throws io.blockdb.service.NotServedException if no replica serves the call
      */
     <R> R call(int shard, ShardService.Call<ShardSource, R> call) throws IOException;
 }

@@ -17,43 +17,54 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands the new entries of shards to the watchers that are up to date.
+ * Fans out the shards' new entries to the <i>live</i> watchers: those that have caught up in every shard that they
+ * watch.
  *
- * <p>The tail of a watched shard is its newest entries. A watcher that catches up gets its last entries from the tails.
- * Without them it would never be up to date in several busy shards at the same moment.
+ * <p>For each watched shard it keeps a <i>tail</i>, a bounded in-memory buffer of the newest entries. A watcher that is
+ * catching up gets its last missing entries from the tails. Without them, it would never be up to date in several busy
+ * shards at the same instant.
  *
- * <p>Threading: any thread. Nothing is read or sent under the lock.
+ * <p>Threading: thread-safe. No ledger read or network write happens under the lock.
  */
 final class ShardTailDispatcher {
     private static final TableName ERASURES = TableName.of("_erasures");
 
     private final long bytesPerTail;
     private final Feeder.FeedContext host;
-    /** Pages whose threads wait for the lock. The first of them merges all. */
-    private final Queue<Queue<ShardEvent>> arrived = new ConcurrentLinkedQueue<>();
+    /**
+     * Published pages that have not been dispatched yet. The first thread to get the lock merges and dispatches all of
+     * them.
+     */
+    private final Queue<Queue<ShardEvent>> pendingPages = new ConcurrentLinkedQueue<>();
 
     @GuardedBy("this")
     private final Map<Integer, Tail> tails = new HashMap<>();
 
-    /** In each ledger, such a watcher is at its own position or at the end of the tail, whichever is later. */
+    /**
+     * The live watchers, with their positions. In each shard, a live watcher's effective position is the later of its
+     * stored position and the end of the tail.
+     */
     @GuardedBy("this")
     private final Map<Watcher, WatchProgress> live = new HashMap<>();
 
     private final class Tail {
         final WatchIndex index = new WatchIndex();
-        /** All entries from some sequence number up to {@link #end}. */
+        /** The shard's newest entries, without gaps, ending at {@link #end}. */
         final ArrayDeque<ShardEvent> entries = new ArrayDeque<>();
 
         FeedPosition end;
         long bytes;
-        /** Also counts those that are behind. */
+        /** The number of watchers of this shard, including those that are still catching up. */
         int watchers;
 
         Tail(FeedPosition end) {
             this.end = end;
         }
 
-        /** An erasure empties the tail, which may hold the value. */
+        /**
+         * Appends an entry, and evicts the oldest entries beyond the size limit. An erasure empties the tail, which may
+         * contain the erased value.
+         */
         void add(ShardEvent event) {
             FeedEntry entry = event.entry;
             event.clear();
@@ -66,7 +77,11 @@ final class ShardTailDispatcher {
             }
         }
 
-        /** An entry from before the watch may have an erasure that is acknowledged and has not arrived here. */
+        /**
+         * Returns whether this tail can supply all entries from a watcher's position on. Entries from before the watch
+         * began are never served from the tail, because an acknowledged erasure of one of them may not have arrived
+         * here yet.
+         */
         boolean covers(WatchProgress.WatchCursor cursor) {
             return cursor.position().next() >= Math.max(cursor.began.next(), end.next() - entries.size());
         }
@@ -82,14 +97,17 @@ final class ShardTailDispatcher {
         return Objects.requireNonNull(tails.get(shard));
     }
 
-    /** Counts a new watcher of a shard. Returns true if the tail is new, so that a thread has to follow the shard. */
+    /**
+     * Registers a new watcher of a shard. Returns true if that created the shard's tail, in which case the caller must
+     * start a thread to read the shard.
+     */
     synchronized boolean watch(WatchProgress.WatchCursor cursor) {
         boolean created = tails.putIfAbsent(cursor.shard, new Tail(cursor.began)) == null;
         tail(cursor.shard).watchers++;
         return created;
     }
 
-    /** Forgets a watcher that has gone. */
+    /** Unregisters a closed watcher from all its shards. */
     synchronized void leave(Watcher watcher, WatchProgress progress) {
         release(watcher);
         for (WatchProgress.WatchCursor cursor : progress.cursors()) {
@@ -97,7 +115,10 @@ final class ShardTailDispatcher {
         }
     }
 
-    /** Where the thread of a shard reads on. If nobody watches it, drops the tail and returns null. */
+    /**
+     * Returns the position from which a shard's reader thread continues. If the shard has no watchers left, discards
+     * its tail and returns null.
+     */
     synchronized @Nullable FeedPosition endOrDrop(int shard) {
         if (tail(shard).watchers == 0) {
             tails.remove(shard);
@@ -106,23 +127,29 @@ final class ShardTailDispatcher {
         return tail(shard).end;
     }
 
-    /** How many entries a ledger is known to have. A replica with fewer cannot bring a watcher up to date. */
+    /**
+     * Returns the number of entries that a cursor's ledger is known to have. A replica with fewer entries cannot bring
+     * the watcher up to date.
+     */
     synchronized long known(WatchProgress.WatchCursor cursor) {
         Tail tail = tails.get(cursor.shard);
         return Math.max(cursor.began.next(), tail == null ? 0 : tail.end.next());
     }
 
-    /** The watchers of a shard that are up to date. */
+    /** Returns the live watchers of a shard. */
     synchronized List<Watcher> liveIn(int shard) {
         return tail(shard).index.all();
     }
 
-    /** Takes over a watcher, if the tails have all that it lacks and its buffer has room for that. */
+    /**
+     * Delivers a watcher's missing entries from the tails, and makes it live. Returns {@code MORE} if the tails do not
+     * reach back to its position, and {@code FULL} if its buffer fills up first.
+     */
     synchronized CatchUpFeeder.Outcome join(Watcher watcher, WatchProgress progress) {
         if (watcher.isEnding()) {
             return CatchUpFeeder.Outcome.UP_TO_DATE;
         }
-        List<ShardEvent> lacking = new ArrayList<>();
+        List<ShardEvent> missing = new ArrayList<>();
         for (WatchProgress.WatchCursor cursor : progress.cursors()) {
             Tail tail = tail(cursor.shard);
             if (!tail.covers(cursor)) {
@@ -132,12 +159,12 @@ final class ShardTailDispatcher {
             for (long left = tail.end.next() - cursor.position().next(); left > 0; left--) {
                 ShardEvent event = newest.next();
                 if (watcher.selection().takes(event.entry)) {
-                    lacking.add(event);
+                    missing.add(event);
                 }
             }
         }
-        lacking.sort(ShardEvent.BY_TIME);
-        for (ShardEvent event : lacking) {
+        missing.sort(ShardEvent.BY_TIME);
+        for (ShardEvent event : missing) {
             boolean delivered = progress.deliver(watcher, event, host.events());
             event.clear();
             if (!delivered) {
@@ -164,9 +191,9 @@ final class ShardTailDispatcher {
         }
     }
 
-    /** Adds the next entries of a shard to its tail, and sends them to the watchers. */
+    /** Appends a shard's next entries to its tail, and sends them to the matching live watchers. */
     void publish(Queue<ShardEvent> page) {
-        arrived.add(page);
+        pendingPages.add(page);
         Set<Watcher> fed = new HashSet<>();
         List<Watcher> overfull = new ArrayList<>();
         dispatch(fed, overfull);
@@ -176,7 +203,7 @@ final class ShardTailDispatcher {
 
     private synchronized void dispatch(Set<Watcher> fed, List<Watcher> overfull) {
         Queue<ShardEvent> events = new PriorityQueue<>(ShardEvent.BY_TIME);
-        for (Queue<ShardEvent> page; (page = arrived.poll()) != null; ) {
+        for (Queue<ShardEvent> page; (page = pendingPages.poll()) != null; ) {
             events.addAll(page);
         }
         for (ShardEvent event; (event = events.poll()) != null; ) {
@@ -194,7 +221,10 @@ final class ShardTailDispatcher {
         }
     }
 
-    /** Moves a watcher that is up to date past the entries that were not for it. */
+    /**
+     * Advances a live watcher's positions to the ends of the tails, past the entries that did not match its filter, and
+     * returns them.
+     */
     @GuardedBy("this")
     private WatchProgress current(Watcher watcher) {
         WatchProgress progress = Objects.requireNonNull(live.get(watcher));
@@ -204,7 +234,7 @@ final class ShardTailDispatcher {
         return progress;
     }
 
-    /** Adds a heartbeat to the buffer of a watcher, with its position if it is up to date. */
+    /** Adds a heartbeat to a watcher's buffer. The heartbeat includes the position only if the watcher is live. */
     synchronized void heartbeat(Watcher watcher) {
         watcher.heartbeat(watcher.isLive() ? current(watcher).id() : null);
     }

@@ -4,18 +4,19 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.server.net.ChunkedBytes;
 
 /**
- * The bytes of an event. All watchers that wait for the event share them, so that they take memory only once.
+ * The encoded bytes of a change stream event, shared by all watchers that have it buffered. It is reference-counted, so
+ * that the bytes are charged to the memory budget only once.
  *
- * <p>Threading: any thread. The bytes must not be changed.
+ * <p>Threading: thread-safe. The bytes must not be modified.
  */
 final class SharedEvent {
-    /** Approximate memory for an element of a queue. */
-    private static final int PLACE = 64;
+    /** The approximate overhead of one reference in a watcher's queue, in bytes. */
+    private static final int REFERENCE_BYTES = 64;
 
     private final ChunkedBytes bytes;
 
     @GuardedBy("this")
-    private int holders;
+    private int references;
 
     SharedEvent(byte[] bytes) {
         this(ChunkedBytes.of(bytes));
@@ -33,33 +34,41 @@ final class SharedEvent {
         return bytes.length();
     }
 
-    /** Counts another queue that holds the event. Returns false if there is not enough memory. */
-    synchronized boolean hold(FeedMemoryBudget room) {
-        if (!room.tryAcquire(cost())) {
+    /**
+     * Adds a reference from a watcher's queue, and charges it to the budget. Returns false, without adding it, if the
+     * budget is exhausted.
+     */
+    synchronized boolean hold(FeedMemoryBudget budget) {
+        if (!budget.tryAcquire(cost())) {
             return false;
         }
-        holders++;
+        references++;
         return true;
     }
 
     /**
-     * Counts another queue that holds the event, even if there is not enough memory. Only for the few bytes that end a
-     * stream or begin an event.
+     * Adds a reference even if that exceeds the budget. Use this only for small events: a stream's final message, or an
+     * event's prefix.
      */
-    synchronized void holdAnyway(FeedMemoryBudget room) {
-        room.forceAcquire(cost());
-        holders++;
+    synchronized void holdAnyway(FeedMemoryBudget budget) {
+        budget.forceAcquire(cost());
+        references++;
     }
 
-    /** Must be called when a queue no longer holds the event. */
-    synchronized void release(FeedMemoryBudget room) {
-        holders--;
-        room.release(cost());
+    /**
+     * Drops a reference, and returns its memory to the budget. Must be called when a queue no longer holds the event.
+     */
+    synchronized void release(FeedMemoryBudget budget) {
+        references--;
+        budget.release(cost());
     }
 
-    /** The memory that the next holder takes, or that the last one has released. */
+    /**
+     * Returns the number of bytes to charge for adding a reference, or to refund after dropping one. Only the first and
+     * last reference include the event's bytes.
+     */
     @GuardedBy("this")
     private int cost() {
-        return PLACE + (holders == 0 ? bytes.length() : 0);
+        return REFERENCE_BYTES + (references == 0 ? bytes.length() : 0);
     }
 }

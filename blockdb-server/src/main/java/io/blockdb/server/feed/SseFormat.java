@@ -12,19 +12,19 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Formats server-sent events. Each field must fit on one line. That holds because ids contain no line ends, and JSON
- * escapes them.
+ * Encodes the change stream as server-sent events (SSE). Each SSE field must fit on one line, which holds because ids
+ * contain no line breaks and JSON escapes them.
  *
- * <p>A line with an id but no data is not an event for the client, but changes the position from which it continues
- * after a disconnect. So a watcher that rarely gets an event need not start far back.
+ * <p>A message with an id but no data is not an event for the client, but updates the position from which it resumes
+ * after a disconnect. Heartbeats use this, so that a watcher that rarely gets an event need not resume from far back.
  */
 public enum SseFormat implements EventFormat {
-    /** Keys and values are text, unless they are not valid UTF-8. */
+    /** Sends an entry's key and value as text if both are valid UTF-8, and otherwise in Base64. */
     TEXT,
-    /** Keys and values are always in base64. */
+    /** Always sends keys and values in Base64. */
     BASE64;
 
-    /** Time after which clients reconnect when they lose the connection. */
+    /** The reconnection delay that clients are told to use after losing the connection. */
     private static final int RETRY_MILLIS = 1000;
 
     private static final JsonFactory JSON = new JsonFactory();
@@ -86,7 +86,10 @@ public enum SseFormat implements EventFormat {
         });
     }
 
-    /** A problem in the same form as in HTTP responses. */
+    /**
+     * Encodes a final {@code error} event, whose data is a problem object in the same format as in HTTP error
+     * responses.
+     */
     @Override
     public byte[] ending(StoreException cause) {
         String message = String.valueOf(cause.getMessage());

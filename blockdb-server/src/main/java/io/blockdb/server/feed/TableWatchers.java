@@ -10,18 +10,18 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * The watchers of one table. Those of a key are found with one lookup for the key and one for each length of watched
- * prefixes, without going through all the others.
+ * An index of one table's watchers by key and key prefix. Matching an entry takes one hash lookup for its key, and one
+ * for each distinct length of the watched prefixes, however many watchers there are.
  *
- * <p>Threading: one thread at a time. Nothing may be added or removed while {@link #match} runs.
+ * <p>Threading: not thread-safe. No watcher may be added or removed while {@link #match} runs.
  */
 final class TableWatchers {
     private final Set<Watcher> whole = new LinkedHashSet<>();
     private final Map<WatchedKey, Set<Watcher>> byKey = new HashMap<>();
     private final Map<WatchedKey, Set<Watcher>> byPrefix = new HashMap<>();
-    /** The number of watched prefixes by length. */
+    /** The number of distinct watched prefixes of each length. */
     private final TreeMap<Integer, Integer> prefixLengths = new TreeMap<>();
-    /** The keys of {@link #prefixLengths}. */
+    /** The keys of {@link #prefixLengths} in ascending order, cached for fast iteration. */
     private int[] lengths = {};
 
     private final WatchedKey probe = new WatchedKey(new byte[0]);
@@ -57,7 +57,7 @@ final class TableWatchers {
         }
     }
 
-    /** Returns whether this was the last watcher of these bytes. */
+    /** Removes a watcher from the set for a key or prefix, and returns whether it was the last one in that set. */
     private static boolean remove(Map<WatchedKey, Set<Watcher>> map, WatchedKey bytes, Watcher watcher) {
         Set<Watcher> watchers = map.get(bytes);
         if (watchers == null || !watchers.remove(watcher) || !watchers.isEmpty()) {
@@ -80,7 +80,7 @@ final class TableWatchers {
         return whole.isEmpty() && byKey.isEmpty() && byPrefix.isEmpty();
     }
 
-    /** Passes each watcher of the key {@code array[from, from + length)} to {@code found}. */
+    /** Passes to {@code found} each watcher whose filter matches the key {@code array[from, from + length)}. */
     void match(byte[] array, int from, int length, Consumer<Watcher> found) {
         whole.forEach(found);
         if (!byKey.isEmpty()) {
@@ -105,7 +105,7 @@ final class TableWatchers {
         }
     }
 
-    /** Adds all watchers to a collection. */
+    /** Adds all of this table's watchers to a collection. */
     void collect(Collection<Watcher> all) {
         all.addAll(whole);
         byKey.values().forEach(all::addAll);

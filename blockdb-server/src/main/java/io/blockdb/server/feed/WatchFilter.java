@@ -8,9 +8,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries that a watcher wants.
+ * Selects the entries that a change stream watcher receives: those of one key, a key prefix, one table, a list of
+ * tables, or all user tables.
  *
- * <p>Threading: immutable; the arrays are copies.
+ * <p>Threading: immutable; the factory methods copy their arrays.
  */
 public final class WatchFilter {
     private final Set<TableName> listed;
@@ -30,60 +31,60 @@ public final class WatchFilter {
         this.prefix = prefix;
     }
 
-    /** The entries of one key. */
+    /** Returns a filter for the entries of one key. */
     public static WatchFilter ofKey(TableName table, byte[] key) {
         return new WatchFilter(table, key.clone(), null);
     }
 
-    /** The entries whose keys have a prefix; an empty prefix means the whole table. */
+    /** Returns a filter for the entries whose keys begin with a prefix. An empty prefix selects the whole table. */
     public static WatchFilter ofPrefix(TableName table, byte[] prefix) {
         return prefix.length == 0 ? ofTable(table) : new WatchFilter(table, null, prefix.clone());
     }
 
-    /** All entries of a table. */
+    /** Returns a filter for all entries of a table. */
     public static WatchFilter ofTable(TableName table) {
         return new WatchFilter(table, null, null);
     }
 
-    /** All entries of all tables except BlockDB's own. */
+    /** Returns a filter for all entries of all tables except the system tables. */
     public static WatchFilter ofAllTables() {
         return new WatchFilter(null, null, null);
     }
 
-    /** All entries of one or more tables, which may be BlockDB's own. */
+    /** Returns a filter for all entries of one or more tables, which may include system tables. */
     public static WatchFilter ofTables(List<TableName> tables) {
         return new WatchFilter(Set.copyOf(tables), null, null, null);
     }
 
-    /** The tables of {@link #ofTables}; otherwise empty. */
+    /** Returns the tables that were passed to {@link #ofTables}; empty for any other kind of filter. */
     Set<TableName> listed() {
         return listed;
     }
 
-    /** The tables that the watcher has named; empty if it watches all. */
+    /** Returns the tables that this filter names, singly or in a list; empty if it selects all user tables. */
     Set<TableName> named() {
         return table == null ? listed : Set.of(table);
     }
 
-    /** The only table; null for a list of tables, and for all. */
+    /** Returns the filter's single table; null if it selects a list of tables, or all tables. */
     public @Nullable TableName table() {
         return table;
     }
 
-    /** The key, which must not be changed; null: there is none. */
+    /** Returns the filter's single key, which must not be modified; null if the filter is not for one key. */
     public byte @Nullable [] key() {
         return key;
     }
 
-    /** The prefix; null: there is none. */
+    /** Returns the filter's key prefix; null if it has none. */
     byte @Nullable [] prefix() {
         return prefix;
     }
 
     /**
-     * Whether an entry is selected.
+     * Returns whether this filter matches the entry that a Merkle leaf describes.
      *
-     * @param array the array that the leaf refers to
+     * @param array the block's bytes, to which the leaf's key offset refers
      */
     boolean takes(EntryLeaf leaf, byte[] array) {
         TableName only = table;
@@ -93,7 +94,7 @@ public final class WatchFilter {
         return leaf.isOf(only) && takesKey(array, leaf.keyOffset(), leaf.keyLength());
     }
 
-    /** Whether an entry is selected. */
+    /** Returns whether this filter matches an entry. */
     boolean takes(FeedEntry entry) {
         return table == null
                 ? takesTable(entry.table())

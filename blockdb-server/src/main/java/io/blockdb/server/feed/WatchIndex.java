@@ -11,9 +11,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The watchers that are up to date, by what they watch.
+ * An index of the live (caught-up) watchers by table, key and prefix, for finding the recipients of a new entry.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class WatchIndex {
     private final Map<TableName, TableWatchers> tables = new HashMap<>();
@@ -45,18 +45,18 @@ final class WatchIndex {
         return tables.isEmpty() && ofAllTables.isEmpty();
     }
 
-    /** The watchers of a table or of its keys; null: there are none. */
+    /** Returns the watchers whose filters name a table; null if there are none. */
     @Nullable
     TableWatchers of(TableName table) {
         return tables.get(table);
     }
 
-    /** The watchers of all tables except BlockDB's own. */
+    /** Returns the watchers that watch all user tables. */
     Set<Watcher> ofAllTables() {
         return ofAllTables;
     }
 
-    /** Passes each watcher of an entry to {@code found}. */
+    /** Passes to {@code found} each watcher whose filter matches an entry. */
     void match(FeedEntry entry, Consumer<Watcher> found) {
         TableWatchers watchers = tables.get(entry.table());
         if (watchers != null) {
@@ -67,7 +67,7 @@ final class WatchIndex {
         }
     }
 
-    /** All watchers, in a new list. */
+    /** Returns a new list of all watchers, without duplicates. */
     List<Watcher> all() {
         List<Watcher> all = new ArrayList<>(ofAllTables);
         tables.values().forEach(watchers -> watchers.collect(all));

@@ -7,15 +7,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parameters of a watch.
+ * The parameters of a change stream subscription.
  *
  * @param selection the entries to watch
- * @param rights what the watcher may see of them
- * @param form the bytes of its events
- * @param from sequence number of the first entry, at most the current end of the ledger; -1: only entries published
- *     from now on
- * @param lastEventId id of the last event received before a disconnect; the watch continues after it. Null: none. It
- *     overrides {@code from}
+ * @param rights the watcher's permissions for those entries
+ * @param form the wire encoding of the events
+ * @param from the sequence of the first entry, at most the ledger's entry count; -1 for only the entries published from
+ *     now on
+ * @param lastEventId the id of the last event received before a disconnect, after which the watch resumes; null for a
+ *     new watch. It overrides {@code from}
  * @param shard the only shard to watch, or {@link #ALL_SHARDS}
  */
 public record WatchParameters(
@@ -25,40 +25,42 @@ public record WatchParameters(
         long from,
         @Nullable String lastEventId,
         int shard) {
-    /** Watches every ledger that the server or its cluster has. */
+    /** The value of {@code shard} that watches every ledger of the database. */
     public static final int ALL_SHARDS = -1;
 
-    /** A watch of every ledger. */
+    /** Creates the parameters for a watch of all shards. */
     public WatchParameters(
             WatchFilter selection, FeedPermissions rights, EventFormat form, long from, @Nullable String lastEventId) {
         this(selection, rights, form, from, lastEventId, ALL_SHARDS);
     }
 
-    /** The same watch of one shard. */
+    /** Returns a copy that watches only one shard. */
     WatchParameters inShard(int only) {
         return new WatchParameters(selection, rights, form, from, lastEventId, only);
     }
 
     /**
-     * The same watch of one shard, if its key, its table or the caller names one.
+     * Returns a copy restricted to one shard if the watched key, a system table or the caller's choice determines one,
+     * or if there is only one ledger. Otherwise returns this.
      *
-     * @param named the shard that the caller has named, or {@link #ALL_SHARDS}
-     * @throws IllegalArgumentException if the key is in another shard, or a sequence lacks its shard
+     * @param requestedShard the shard that the caller has requested, or {@link #ALL_SHARDS}
+     * @throws IllegalArgumentException if the key is in a different shard from the requested one, or if a positive
+     *     start sequence is given for several shards
      */
-    public WatchParameters narrowed(HostedStore store, int named) throws IOException {
+    public WatchParameters narrowed(HostedStore store, int requestedShard) throws IOException {
         List<String> ledgers = store.ledgers();
         TableName table = selection.table();
         byte[] key = selection.key();
         if (table != null && !table.isSystem() && key != null) {
-            int home = store.shardOf(table, key);
-            if (named != ALL_SHARDS && named != home) {
-                throw new IllegalArgumentException("the key belongs to ledger " + ledgers.get(home) + ", not to "
-                        + ledgers.get(named) + ": omit ledger");
+            int keyShard = store.shardOf(table, key);
+            if (requestedShard != ALL_SHARDS && requestedShard != keyShard) {
+                throw new IllegalArgumentException("the key belongs to ledger " + ledgers.get(keyShard) + ", not to "
+                        + ledgers.get(requestedShard) + ": omit ledger");
             }
-            return inShard(home);
+            return inShard(keyShard);
         }
-        if (named != ALL_SHARDS || ledgers.size() == 1 || (table != null && table.isSystem())) {
-            return inShard(Math.max(0, named));
+        if (requestedShard != ALL_SHARDS || ledgers.size() == 1 || (table != null && table.isSystem())) {
+            return inShard(Math.max(0, requestedShard));
         }
         if (from > 0 && lastEventId == null) {
             throw new IllegalArgumentException("from=" + from + " needs one ledger, because each of the "

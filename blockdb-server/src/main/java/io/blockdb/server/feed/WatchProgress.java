@@ -11,27 +11,27 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The position of a watcher in each ledger that it watches.
+ * A watcher's position in each shard that it watches.
  *
- * <p>Its event id has the three parts of an {@link EventId}: the XOR of the ledgers' ids, their sequence numbers with
- * dots between them, and the XOR of the hashes of their blocks. So a ledger adds only a few characters, and the id says
- * nothing about members.
+ * <p>The combined event id has the same three parts as an {@link EventId}: the XOR of the ledgers' ids, the next
+ * sequence in each ledger separated by dots, and the XOR of the blocks' short hashes. Each shard therefore adds only a
+ * few characters, and the id is independent of cluster members.
  *
- * <p>Threading: only the current feeder of the watcher.
+ * <p>Threading: confined to whichever thread is currently feeding the watcher.
  */
 final class WatchProgress {
     private static final Pattern ID =
             Pattern.compile("([0-9a-f]{32})-([0-9a-f]{1,15}(?:\\.[0-9a-f]{1,15}){0,63})-[0-9a-f]{16}");
     private static final int HEX = 16;
 
-    private final List<WatchCursor> lanes;
+    private final List<WatchCursor> cursors;
     private final String ledgers;
 
-    /** The position in one ledger. */
+    /** A watcher's position in one shard's ledger. */
     static final class WatchCursor {
         final int shard;
         final LedgerId ledger;
-        /** The end of the ledger when the watch began. */
+        /** The position at the end of the ledger when the watch began. */
         final FeedPosition began;
 
         private FeedPosition position;
@@ -47,7 +47,7 @@ final class WatchProgress {
             return position;
         }
 
-        /** Moves to a position, unless the lane is past it. */
+        /** Moves forward to a position. Does nothing if this cursor is already at or past it. */
         void advance(FeedPosition to) {
             if (to.next() > position.next()) {
                 position = to;
@@ -55,10 +55,14 @@ final class WatchProgress {
         }
     }
 
-    /** @param lanes of one shard, or of all in their order */
-    WatchProgress(List<WatchCursor> lanes) {
-        this.lanes = lanes;
-        this.ledgers = combined(lanes.stream().map(cursor -> cursor.ledger).toList());
+    /**
+     * Creates a watcher's progress from its starting positions.
+     *
+     * @param cursors the cursor of a single shard, or those of all shards in shard order
+     */
+    WatchProgress(List<WatchCursor> cursors) {
+        this.cursors = cursors;
+        this.ledgers = combined(cursors.stream().map(cursor -> cursor.ledger).toList());
     }
 
     private static String combined(List<LedgerId> ledgers) {
@@ -72,7 +76,10 @@ final class WatchProgress {
         return HexFormat.of().formatHex(all);
     }
 
-    /** For each watched ledger, the first entry that a request wants. {@link Long#MAX_VALUE} means new entries only. */
+    /**
+     * Returns, for each watched ledger, the sequence at which a request wants to start. {@link Long#MAX_VALUE} means
+     * new entries only.
+     */
     static List<Long> wanted(WatchParameters request, List<LedgerId> ledgers) throws WatchRefusedException {
         if (request.lastEventId() == null) {
             return Collections.nCopies(ledgers.size(), request.from() < 0 ? Long.MAX_VALUE : request.from());
@@ -93,11 +100,14 @@ final class WatchProgress {
         return sequences;
     }
 
-    /** As {@link ResumeCheck#check}: refuses a request unless this is where it has {@link #wanted} to start. */
+    /**
+     * Rejects a watch unless every ledger reaches the {@link #wanted} start and, when resuming, still has the blocks
+     * that the event id identifies. This is the sharded counterpart of {@link ResumeCheck#check}.
+     */
     void check(WatchParameters request, List<Long> wanted) throws WatchRefusedException {
         String last = request.lastEventId();
-        for (int i = 0; i < lanes.size(); i++) {
-            WatchCursor cursor = lanes.get(i);
+        for (int i = 0; i < cursors.size(); i++) {
+            WatchCursor cursor = cursors.get(i);
             if (last == null && request.from() > cursor.began.next()) {
                 throw WatchRefusedException.noEntry(request.from(), cursor.began.next());
             }
@@ -120,14 +130,14 @@ final class WatchProgress {
     }
 
     List<WatchCursor> cursors() {
-        return lanes;
+        return cursors;
     }
 
     String id() {
         StringBuilder id = new StringBuilder(ledgers);
         char separator = '-';
         long blocks = 0;
-        for (WatchCursor cursor : lanes) {
+        for (WatchCursor cursor : cursors) {
             id.append(separator).append(Long.toHexString(cursor.position.next()));
             separator = '.';
             blocks ^= cursor.position.block();
@@ -136,25 +146,26 @@ final class WatchProgress {
     }
 
     /**
-     * Hands an entry to the watcher, unless it has had it or may not see it.
+     * Delivers an entry to the watcher's buffer, and advances its position. Skips an entry that the watcher has already
+     * received or may not see.
      *
-     * @param handed counts the event
-     * @return false if the watcher's buffer is full; its position is unchanged then
+     * @param deliveredEvents incremented if the event is buffered
+     * @return false if the watcher's buffer is full, in which case its position is unchanged
      */
-    boolean deliver(Watcher watcher, ShardEvent event, LongAdder handed) {
-        WatchCursor cursor = lanes.get(event.shard - lanes.get(0).shard);
+    boolean deliver(Watcher watcher, ShardEvent event, LongAdder deliveredEvents) {
+        WatchCursor cursor = cursors.get(event.shard - cursors.get(0).shard);
         FeedPosition before = cursor.position;
         cursor.advance(event.entry.after());
-        FeedPermissions.EntryVisibility extent = watcher.admit(event.entry.table());
-        if (event.entry.sequence() < before.next() || extent == FeedPermissions.EntryVisibility.NOTHING) {
+        FeedPermissions.EntryVisibility visibility = watcher.admit(event.entry.table());
+        if (event.entry.sequence() < before.next() || visibility == FeedPermissions.EntryVisibility.NOTHING) {
             return true;
         }
-        SharedEvent data = event.data(cursor.ledger, extent == FeedPermissions.EntryVisibility.WITH_VALUE, watcher);
+        SharedEvent data = event.data(cursor.ledger, visibility == FeedPermissions.EntryVisibility.WITH_VALUE, watcher);
         if (!watcher.offer(new SharedEvent(watcher.form().beginning(id(), data.length())), data)) {
             cursor.position = before;
             return false;
         }
-        handed.increment();
+        deliveredEvents.increment();
         return true;
     }
 }

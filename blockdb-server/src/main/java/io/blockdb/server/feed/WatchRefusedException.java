@@ -2,11 +2,13 @@ package io.blockdb.server.feed;
 
 import io.blockdb.service.ErrorCode;
 
-/** The feed refused a watcher, and sent no events. */
+/**
+ * Thrown if a change stream cannot start or resume at the requested position, or has no capacity for another watcher.
+ */
 public final class WatchRefusedException extends Exception implements ErrorCode.Source {
     private static final long serialVersionUID = 1L;
 
-    /** The reason. */
+    /** Why a watch was rejected. */
     public enum Reason {
         /** The event id is malformed. */
         MALFORMED,
@@ -14,11 +16,11 @@ public final class WatchRefusedException extends Exception implements ErrorCode.
         OTHER_LEDGER,
         /** The server's ledger ends before the requested position. */
         BEYOND_THE_END,
-        /** The server's ledger has a different block where the event id says the watcher stopped. */
+        /** The server's ledger has a different block at the event id's position, so its history has diverged. */
         OTHER_HISTORY,
-        /** There are too many watchers. */
+        /** The server already has the maximum number of watchers. */
         TOO_MANY,
-        /** The database is not open, or the server is stopping. */
+        /** The database is not open, a shard is unavailable, or the server is stopping. */
         NOT_READY
     }
 
@@ -46,7 +48,7 @@ public final class WatchRefusedException extends Exception implements ErrorCode.
                         + " or omit it to watch new entries");
     }
 
-    /** The reason, for programs. */
+    /** Returns the machine-readable reason for the rejection. */
     public Reason reason() {
         return reason;
     }

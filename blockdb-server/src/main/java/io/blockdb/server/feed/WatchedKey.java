@@ -4,13 +4,14 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A range of bytes used as a map key. A key in a map owns its array; a key for lookups can refer to any array. Keys are
- * comparable, so that a map stays fast even if an attacker creates many with the same hash.
+ * A slice of a byte array, used as a hash map key. An instance stored in a map owns its array, whereas a reusable
+ * lookup instance can point into any array. Instances are comparable, so that a map stays fast even if an attacker
+ * causes many hash collisions.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class WatchedKey implements Comparable<WatchedKey> {
-    /** The hash of an empty range. */
+    /** The hash of an empty slice, from which {@link #hash(int, byte)} starts. */
     static final int SEED = 1;
 
     private byte[] array;
@@ -24,12 +25,15 @@ final class WatchedKey implements Comparable<WatchedKey> {
         this.hash = Arrays.hashCode(owned);
     }
 
-    /** Extends a hash by one byte. */
+    /** Returns the hash of a slice extended by one byte, given the hash before that byte. */
     static int hash(int before, byte more) {
         return 31 * before + more;
     }
 
-    /** Refers to other bytes from now on. Must not be called on a key that is in a map. */
+    /**
+     * Points this instance at another slice, whose hash is already known. Must not be called on an instance that is
+     * stored in a map.
+     */
     WatchedKey set(byte[] newArray, int newFrom, int newLength, int newHash) {
         array = newArray;
         from = newFrom;
@@ -38,7 +42,7 @@ final class WatchedKey implements Comparable<WatchedKey> {
         return this;
     }
 
-    /** Refers to other bytes from now on, and computes their hash. */
+    /** Points this lookup instance at another slice, and computes its hash. */
     WatchedKey set(byte[] newArray, int newFrom, int newLength) {
         int computed = SEED;
         for (int i = 0; i < newLength; i++) {

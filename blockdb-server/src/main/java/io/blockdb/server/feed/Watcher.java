@@ -10,85 +10,96 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watcher: its buffer of events to send, and its position in the ledger.
+ * One subscriber of the change stream: its position in the ledger, and its buffer of events to send.
  *
- * <p>A watcher is fed by a worker while it is behind, and by the dispatcher once it is up to date. They pass it on
- * through their queues, and only the current feeder may use the feeder's fields. The buffer holds a limited number of
- * whole events. If an event does not fit, the watcher is fed from the ledger again after it has received these. So a
- * slow watcher takes only the memory of its buffer, and nobody waits for it.
+ * <p>A watcher is fed by a catch-up worker while it lags, and by the dispatcher once it is live. These pass it to each
+ * other through their queues, so it has only one <i>feeder</i> at a time. The buffer is bounded, and holds whole
+ * events. If an event does not fit, the watcher returns to catch-up reading once the buffer has drained. A slow watcher
+ * therefore uses only the memory of its buffer, and blocks nobody.
  *
  * <p>Threading: only the current feeder may call {@link #offer} and use the feeder's fields. Any thread may call the
- * rest.
+ * other methods.
  */
 final class Watcher implements EventSink.WriteCallback {
-    /** Maximum bytes of one write. Short events are combined up to this size, and long ones are split. */
+    /**
+     * The maximum size of one write to the sink. Small events are coalesced up to this size, and large ones are split.
+     */
     private static final int WRITE_BYTES = 32 << 10;
 
-    /** Is notified about the watcher. */
+    /** Receives notifications when a watcher's buffer has drained, and when its stream has closed. */
     interface Owner {
-        /** Everything was sent, after {@link #tellWhenSent} had asked for this notification. */
+        /** Reports that the watcher's buffer has drained, if {@link #notifyWhenSent} requested this notification. */
         void sent(Watcher watcher);
 
-        /** The watcher is gone, or has received its last event. May be called more than once. */
+        /** Reports that the watcher has disconnected, or has been sent its last event. May be called more than once. */
         void onClosed(Watcher watcher);
     }
 
     private final WatchParameters request;
     private final EventSink sink;
-    private final FeedMemoryBudget room;
+    private final FeedMemoryBudget memoryBudget;
     private final int bytesMax;
     private final Owner owner;
 
-    // ---- Used by the feeder.
+    // ---- Fields of the current feeder.
 
-    /** Sequence number of the first entry that was not considered yet. */
+    /** The sequence of the first entry that has not been processed for this watcher. */
     private long next;
-    /** The {@link EventId#block} for that position. */
+    /** The short hash of the block that contains entry {@code next - 1}; see {@link EventId#block}. */
     private long block;
-    /** The feed that this position was last checked against. */
-    private @Nullable LedgerFeed known;
+    /**
+     * The {@link LedgerFeed} against which the position was last validated. A reopened database has a new one, and
+     * needs a new {@link ResumeCheck}.
+     */
+    private @Nullable LedgerFeed validatedFeed;
 
     private volatile boolean live;
     private volatile boolean denied;
     private boolean dirty;
     private int failures;
 
-    // ---- The buffer.
+    // ---- The send buffer.
 
     @GuardedBy("this")
     private final ArrayDeque<SharedEvent> queue = new ArrayDeque<>();
 
-    /** What is left of the first event, if a part of it was taken. */
+    /** The unsent remainder of the first queued event; null unless that event is partly written. */
     @GuardedBy("this")
-    private ChunkedBytes.@Nullable Stream firstRest;
+    private ChunkedBytes.@Nullable Stream firstRemainder;
 
-    /** Bytes in the queue and bytes being written. */
+    /** The total number of bytes that are queued or being written. */
     @GuardedBy("this")
-    private int waiting;
+    private int bufferedBytes;
 
     @GuardedBy("this")
-    private int writing;
+    private int writingBytes;
 
-    /** The event whose last part is being written; null: none, or several events combined. */
+    /**
+     * The dequeued event whose last part is being written, to be released when the write completes. Null if there is
+     * none, or if the write is a coalesced copy.
+     */
     @GuardedBy("this")
-    private @Nullable SharedEvent held;
+    private @Nullable SharedEvent eventInFlight;
 
-    /** Memory for combining several events in one write. */
+    /** The number of bytes reserved for the coalesced copy that is being written; 0 if there is none. */
     @GuardedBy("this")
-    private int joined;
+    private int coalescedBytes;
 
-    /** The thread that is in {@link #send}. A write that completes immediately must not call it again recursively. */
+    /**
+     * The thread that is currently in {@link #send}. It is recorded so that a write that completes synchronously does
+     * not call that method recursively.
+     */
     @GuardedBy("this")
     private @Nullable Thread sender;
 
-    /** When the current write started, or the last one ended. */
+    /** The {@link System#nanoTime} at which the current write started, or the last one completed. */
     @GuardedBy("this")
-    private long movedNanos = System.nanoTime();
+    private long lastProgressNanos = System.nanoTime();
 
     @GuardedBy("this")
-    private boolean tellWhenSent;
+    private boolean notifyOnDrain;
 
-    /** Why the stream is ending; null while it is not. */
+    /** The reason for which the server is ending the stream; null until it does so. */
     @GuardedBy("this")
     private @Nullable StoreException ending;
 
@@ -96,12 +107,12 @@ final class Watcher implements EventSink.WriteCallback {
     private long endingNanos;
 
     @GuardedBy("this")
-    private boolean over;
+    private boolean closed;
 
-    Watcher(WatchParameters request, EventSink sink, FeedMemoryBudget room, int bytesMax, Owner owner) {
+    Watcher(WatchParameters request, EventSink sink, FeedMemoryBudget memoryBudget, int bytesMax, Owner owner) {
         this.request = request;
         this.sink = sink;
-        this.room = room;
+        this.memoryBudget = memoryBudget;
         this.bytesMax = bytesMax;
         this.owner = owner;
     }
@@ -114,7 +125,7 @@ final class Watcher implements EventSink.WriteCallback {
         return request.form();
     }
 
-    // ---- Used by the feeder.
+    // ---- Methods for the current feeder.
 
     long next() {
         return next;
@@ -124,19 +135,19 @@ final class Watcher implements EventSink.WriteCallback {
         return block;
     }
 
-    /** Sets the position: everything before this sequence number has been considered. */
+    /** Sets the watcher's position: all entries before {@code sequence} have been processed. */
     void advanceTo(long sequence, long shortHash) {
         next = sequence;
         block = shortHash;
     }
 
-    /** Whether the position was checked against this feed. */
+    /** Returns whether the watcher's position has been validated against this instance of the ledger's feed. */
     boolean knows(LedgerFeed feed) {
-        return known == feed;
+        return validatedFeed == feed;
     }
 
     void setKnown(LedgerFeed feed) {
-        known = feed;
+        validatedFeed = feed;
     }
 
     boolean isLive() {
@@ -147,7 +158,7 @@ final class Watcher implements EventSink.WriteCallback {
         live = upToDate;
     }
 
-    /** Marks the watcher as having something to send. Returns false if it already was. */
+    /** Marks the watcher as needing a flush. Returns false if it was already marked. */
     boolean mark() {
         boolean first = !dirty;
         dirty = true;
@@ -158,7 +169,7 @@ final class Watcher implements EventSink.WriteCallback {
         dirty = false;
     }
 
-    /** Counts a failure to feed the watcher. Returns how many there were in a row. */
+    /** Counts a failed attempt to read entries for this watcher, and returns the number of consecutive failures. */
     int countFailure() {
         return ++failures;
     }
@@ -171,18 +182,22 @@ final class Watcher implements EventSink.WriteCallback {
         return request.rights();
     }
 
-    /** What it gets of an entry that it has selected. Call this only to deliver the entry. */
+    /**
+     * Returns how much the watcher may see of a matching entry in a table. If it may see nothing of a table that it
+     * named, it becomes {@linkplain #isDenied denied}, so call this only when delivering an entry.
+     */
     FeedPermissions.EntryVisibility admit(TableName table) {
-        FeedPermissions.EntryVisibility extent = rights().of(table);
-        if (extent == FeedPermissions.EntryVisibility.NOTHING
+        FeedPermissions.EntryVisibility visibility = rights().of(table);
+        if (visibility == FeedPermissions.EntryVisibility.NOTHING
                 && !selection().named().isEmpty()) {
             denied = true;
         }
-        return extent;
+        return visibility;
     }
 
     /**
-     * Whether it was denied an entry of a table that it has named. It gets no later position, which would hide the gap.
+     * Returns whether the watcher has been denied an entry of a table that it named. It then receives no further events
+     * or positions, because resuming from them would silently skip that entry.
      */
     boolean isDenied() {
         return denied;
@@ -192,83 +207,100 @@ final class Watcher implements EventSink.WriteCallback {
         return rights().of(table) != FeedPermissions.EntryVisibility.NOTHING;
     }
 
-    /** Sends its position to a watcher of a list of tables, so that it knows that it has caught up. */
+    /**
+     * Signals that the watcher has caught up, by buffering a heartbeat with its position. This applies only to a
+     * watcher of a list of tables.
+     */
     void caughtUp(String id) {
         if (!selection().listed().isEmpty()) {
             heartbeat(id);
         }
     }
 
-    /** Adds an event to the buffer without sending it. Returns false if the buffer is full. */
+    /**
+     * Adds an event to the buffer without sending it. Returns false if the buffer is full, or the memory budget is
+     * exhausted.
+     */
     boolean offer(SharedEvent event) {
         return offer(null, event);
     }
 
-    /** Adds the start of the stream to the buffer. */
+    /** Adds the stream's opening message to the buffer. */
     void open(String id) {
         offer(new SharedEvent(form().opening(id)));
     }
 
-    /** Adds a heartbeat to the buffer, with the current position if it is known. */
+    /**
+     * Adds a heartbeat to the buffer.
+     *
+     * @param id the event id of the watcher's current position; null if unknown
+     */
     void heartbeat(@Nullable String id) {
         offer(new SharedEvent(form().heartbeat(id)));
     }
 
-    /** As {@link #offer(SharedEvent)}, for an event that may begin with a few bytes for this watcher alone. */
+    /**
+     * Adds a shared event to the buffer, after an optional short prefix that is specific to this watcher. Returns false
+     * if the buffer is full, or the memory budget is exhausted. If the stream is ending or denied, discards the event
+     * and returns true.
+     */
     synchronized boolean offer(@Nullable SharedEvent beginning, SharedEvent event) {
         int length = event.length() + (beginning == null ? 0 : beginning.length());
         if (isEnding() || denied) {
             return true;
         }
-        if (waiting > 0 && waiting + length > bytesMax) {
+        if (bufferedBytes > 0 && bufferedBytes + length > bytesMax) {
             return false;
         }
-        if (!event.hold(room)) {
+        if (!event.hold(memoryBudget)) {
             return false;
         }
         if (beginning != null) {
-            beginning.holdAnyway(room);
+            beginning.holdAnyway(memoryBudget);
             queue.add(beginning);
         }
         queue.add(event);
-        waiting += length;
+        bufferedBytes += length;
         return true;
     }
 
     /**
-     * Asks for a notification of the owner once everything is sent.
+     * Requests a call of {@link Owner#sent} once the buffer has drained.
      *
-     * @return false if everything is sent already; there is no notification then
+     * @return false if the buffer is already empty, in which case no call follows
      */
     synchronized boolean notifyWhenSent() {
-        if (waiting == 0 && !over) {
+        if (bufferedBytes == 0 && !closed) {
             return false;
         }
-        tellWhenSent = true;
+        notifyOnDrain = true;
         return true;
     }
 
     // ---- Sending.
 
-    /** Sends as many buffered events as the connection accepts now. The rest follows when it accepts more. */
+    /**
+     * Sends as many buffered events as the connection accepts now, without blocking. The remaining events are sent as
+     * writes complete.
+     */
     void send() {
         StoreException cause;
         for (; ; ) {
             ByteBuffer part;
             synchronized (this) {
-                if (queue.isEmpty() && writing == 0 && !over && ending != null) {
+                if (queue.isEmpty() && writingBytes == 0 && !closed && ending != null) {
                     cause = ending;
-                    over = true;
-                    leave();
+                    closed = true;
+                    clearSender();
                     break;
                 }
-                if (writing > 0 || over || queue.isEmpty()) {
-                    leave();
+                if (writingBytes > 0 || closed || queue.isEmpty()) {
+                    clearSender();
                     return;
                 }
-                part = take();
-                writing = part.remaining();
-                movedNanos = System.nanoTime();
+                part = nextWrite();
+                writingBytes = part.remaining();
+                lastProgressNanos = System.nanoTime();
                 sender = Thread.currentThread();
             }
             sink.write(part, this);
@@ -278,32 +310,35 @@ final class Watcher implements EventSink.WriteCallback {
     }
 
     @GuardedBy("this")
-    private void leave() {
+    private void clearSender() {
         if (sender == Thread.currentThread()) {
             sender = null;
         }
     }
 
-    /** The next bytes to write: part of a long event, one event, or several combined. */
+    /**
+     * Removes and returns the bytes for the next write: part of a large event, one whole event, or a coalesced copy of
+     * several small ones.
+     */
     @GuardedBy("this")
-    private ByteBuffer take() {
-        ChunkedBytes.Stream first = firstRest == null ? queue.element().stream() : firstRest;
-        int together = firstRest == null ? lengthTogether() : 0;
-        if (together > first.available() && room.tryAcquire(together)) {
-            joined = together;
-            return join(together);
+    private ByteBuffer nextWrite() {
+        ChunkedBytes.Stream first = firstRemainder == null ? queue.element().stream() : firstRemainder;
+        int together = firstRemainder == null ? coalescibleLength() : 0;
+        if (together > first.available() && memoryBudget.tryAcquire(together)) {
+            coalescedBytes = together;
+            return coalesce(together);
         }
         ByteBuffer part = first.next(WRITE_BYTES).slice();
-        firstRest = first.available() > 0 ? first : null;
-        if (firstRest == null) {
-            held = queue.remove();
+        firstRemainder = first.available() > 0 ? first : null;
+        if (firstRemainder == null) {
+            eventInFlight = queue.remove();
         }
         return part;
     }
 
-    /** Total length of the events that fit into one write. */
+    /** Returns the total length in bytes of the leading queued events that fit into one write. */
     @GuardedBy("this")
-    private int lengthTogether() {
+    private int coalescibleLength() {
         int together = 0;
         for (SharedEvent event : queue) {
             if (together + event.length() > WRITE_BYTES) {
@@ -315,39 +350,42 @@ final class Watcher implements EventSink.WriteCallback {
     }
 
     @GuardedBy("this")
-    private ByteBuffer join(int length) {
+    private ByteBuffer coalesce(int length) {
         ByteBuffer copy = ByteBuffer.allocate(length);
         while (copy.hasRemaining()) {
             SharedEvent event = queue.remove();
             for (ChunkedBytes.Stream bytes = event.stream(); bytes.available() > 0; ) {
                 copy.put(bytes.next(WRITE_BYTES));
             }
-            event.release(room);
+            event.release(memoryBudget);
         }
         return copy.flip();
     }
 
-    /** Called by the outlet when a write has ended. */
+    /**
+     * Releases the memory of a completed write, and continues sending. After a failed write, closes the connection
+     * instead.
+     */
     @Override
     public void onWriteComplete(@Nullable Throwable failure) {
-        boolean tell;
+        boolean drained;
         boolean again;
         synchronized (this) {
-            waiting -= writing;
-            writing = 0;
-            room.release(joined);
-            joined = 0;
-            SharedEvent written = held;
-            held = null;
+            bufferedBytes -= writingBytes;
+            writingBytes = 0;
+            memoryBudget.release(coalescedBytes);
+            coalescedBytes = 0;
+            SharedEvent written = eventInFlight;
+            eventInFlight = null;
             if (written != null) {
-                written.release(room);
+                written.release(memoryBudget);
             }
-            movedNanos = System.nanoTime();
+            lastProgressNanos = System.nanoTime();
             if (failure != null) {
-                release();
+                discardBuffer();
             }
-            tell = tellWhenSent && waiting == 0;
-            tellWhenSent &= !tell;
+            drained = notifyOnDrain && bufferedBytes == 0;
+            notifyOnDrain &= !drained;
             again = sender != Thread.currentThread();
         }
         if (failure != null) {
@@ -355,7 +393,7 @@ final class Watcher implements EventSink.WriteCallback {
             owner.onClosed(this);
             return;
         }
-        if (tell) {
+        if (drained) {
             owner.sent(this);
         }
         if (again) {
@@ -364,16 +402,16 @@ final class Watcher implements EventSink.WriteCallback {
     }
 
     @GuardedBy("this")
-    private void release() {
-        over = true;
-        queue.forEach(event -> event.release(room));
-        waiting = writing;
+    private void discardBuffer() {
+        closed = true;
+        queue.forEach(event -> event.release(memoryBudget));
+        bufferedBytes = writingBytes;
         queue.clear();
-        firstRest = null;
+        firstRemainder = null;
     }
 
     /**
-     * Sends the buffered events and a last one, then ends the stream.
+     * Ends the stream gracefully: sends the buffered events, and then a final message with the cause.
      *
      * @return false if the stream was already ending
      */
@@ -385,42 +423,47 @@ final class Watcher implements EventSink.WriteCallback {
             }
             ending = cause;
             endingNanos = System.nanoTime();
-            last.holdAnyway(room);
-            waiting += last.length();
+            last.holdAnyway(memoryBudget);
+            bufferedBytes += last.length();
             queue.add(last);
         }
         send();
         return true;
     }
 
-    /** Closes the connection immediately. */
+    /** Discards the buffered events, and closes the connection immediately. */
     void abort() {
         synchronized (this) {
-            if (over && waiting == 0) {
+            if (closed && bufferedBytes == 0) {
                 return;
             }
-            release();
+            discardBuffer();
         }
         sink.abort();
         owner.onClosed(this);
     }
 
     synchronized boolean isEnding() {
-        return ending != null || over;
+        return ending != null || closed;
     }
 
-    /** Nanoseconds since the last event was added; 0: the stream is not ending. */
+    /** Returns the nanoseconds since {@link #end} was called; 0 if it has not been, or if the stream has closed. */
     synchronized long endingNanos(long now) {
-        return ending != null && !over ? Math.max(1, now - endingNanos) : 0;
+        return ending != null && !closed ? Math.max(1, now - endingNanos) : 0;
     }
 
-    /** Nanoseconds for which the client has read nothing; 0: no write is in progress, or the feed need not care. */
+    /**
+     * Returns the nanoseconds for which the current write has been waiting for the client. Returns 0 if no write is in
+     * progress, or if the sink has its own stall timeout and memory is not running low.
+     */
     synchronized long stalledNanos(long now) {
-        return writing > 0 && (!sink.limitsStalls() || room.isShort()) ? Math.max(0, now - movedNanos) : 0;
+        return writingBytes > 0 && (!sink.limitsStalls() || memoryBudget.isShort())
+                ? Math.max(0, now - lastProgressNanos)
+                : 0;
     }
 
-    /** Nanoseconds for which there has been nothing to send; 0: there is something. */
+    /** Returns the nanoseconds since the last write completed; 0 if there are still bytes to send. */
     synchronized long idleNanos(long now) {
-        return waiting == 0 ? Math.max(0, now - movedNanos) : 0;
+        return bufferedBytes == 0 ? Math.max(0, now - lastProgressNanos) : 0;
     }
 }

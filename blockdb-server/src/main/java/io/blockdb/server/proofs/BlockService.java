@@ -16,37 +16,33 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the blocks of a ledger for auditors.
+ * Serves a ledger's blocks and block headers to auditors.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class BlockService {
     private final Node node;
 
     /**
-     * Some headers.
+     * One page of block headers.
      *
-     * @param page in the order of their heights
-     * @param next the height to go on with, or null at the end
+     * @param page the headers, in ascending order of height
+     * @param next the height at which the next page begins; null if this is the last page
      */
     public record Headers(List<BlockHeader> page, @Nullable Long next) {}
 
-    /**
-     * A block.
-     *
-     * @param header its header
-     * @param entries all its entries
-     */
+    /** A block's header, with all of its entries in order. */
     public record Block(BlockHeader header, List<Leaf> entries) {}
 
     /**
-     * An entry of a block.
+     * One entry of a block.
      *
-     * @param bytes its leaf data
-     * @param parsed what these say
-     * @param erased whether its value was asked for, but is erased
-     * @param value null unless it was asked for, and the caller may read its table
-     * @param salt the salt of that value
+     * @param bytes the entry's encoded Merkle leaf
+     * @param parsed the decoded form of {@code bytes}
+     * @param erased whether the value would have been returned, but is erased
+     * @param value the entry's value; null unless values were requested, the caller may read the table, and the entry
+     *     is a put that is not erased
+     * @param salt the value's salt; empty if there is no value or no salt
      */
     public record Leaf(byte[] bytes, EntryLeaf parsed, boolean erased, byte @Nullable [] value, byte[] salt) {}
 
@@ -54,12 +50,12 @@ public final class BlockService {
         this.node = node;
     }
 
-    /** The height of the newest block that this member has of a ledger; 0 if it has none. */
+    /** Returns the height of the newest block in this member's replica of a ledger; 0 if it has no blocks. */
     public long height(LedgerTarget target) throws IOException {
         return Math.max(0, node.ledger(target.shard()).database().engine().publishedBlocks() - 1);
     }
 
-    /** The headers from a height on. */
+    /** Returns up to {@code limit} block headers, starting at the height {@code from}. */
     public Headers headers(LedgerTarget target, long from, long limit) throws IOException {
         BlockDb db = node.ledger(target.shard()).database();
         long blocks = db.snapshot().height() + 1;
@@ -76,7 +72,7 @@ public final class BlockService {
                 }
             }
         }
-        // A damaged ledger always has a next page, and asking for that page reports the damage.
+        // A corrupt ledger always has a next page, so that the client requests it and gets the corruption error.
         return new Headers(page, to < blocks || !db.engine().isWhole() ? Long.valueOf(to) : null);
     }
 
@@ -88,7 +84,7 @@ public final class BlockService {
         return block;
     }
 
-    /** The block of a height, on request with the values that the caller may read. */
+    /** Returns the block at a height. If {@code values} is true, it includes the values that the caller may read. */
     public Block block(LedgerTarget target, long height, boolean values) throws IOException {
         BlockDb db = node.ledger(target.shard()).database();
         long newest = db.snapshot().height();

@@ -3,7 +3,10 @@ package io.blockdb.server.proofs;
 import io.blockdb.proof.SigningKey;
 import org.bouncycastle.math.ec.rfc8032.Ed25519;
 
-/** Signs with Bouncy Castle, which is ten times as fast as the JDK. The signatures are the same. */
+/**
+ * Creates and verifies Ed25519 signatures with Bouncy Castle, which signs ten times as fast as the JDK. Both produce
+ * identical signatures.
+ */
 public final class BouncyCastleSigner implements SigningKey.Accelerator {
     @Override
     public byte[] sign(byte[] seed, byte[] publicKey, byte[] message) {

@@ -21,22 +21,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves proofs under a checkpoint that witnesses have cosigned or an authority has stamped. It takes what the anchors
- * have brought, and waits only for a checkpoint that is on its way.
- * A proof shows no more than before, so no further right is needed.
+ * Reissues proofs against an <i>endorsed</i> checkpoint: one that witnesses have cosigned or a timestamp authority has
+ * stamped. It uses the endorsements that the anchors have already returned, and waits only for one that is already in
+ * progress. A reissued proof reveals nothing new, so it needs no further permission.
  *
- * <p>Threading: any thread. Calls block.
+ * <p>Threading: thread-safe. Calls block.
  */
 public final class EndorsementService {
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(20);
 
     private final Node node;
     private final AnchorScheduler anchors;
-    private final NodeShards.@Nullable ServiceLocator<Endorser> holders;
+    private final NodeShards.@Nullable ServiceLocator<Endorser> endorsers;
 
-    /** What a member offers for each ledger that it holds. */
+    /** The remote interface through which a member provides endorsed receipts for each shard that it stores. */
     public interface Endorser {
-        /** The receipt of an entry of a block, without its value. */
+        /**
+         * Returns an entry's receipt, without its value, against a checkpoint with the requested endorsements.
+         *
+         * @param height the height of the entry's block, which the checkpoint must cover
+         */
         Receipt receipt(long sequence, long height, boolean witnessed, boolean stamped) throws IOException;
     }
 
@@ -44,7 +48,7 @@ public final class EndorsementService {
         NodeShards shards = node.shards();
         this.node = node;
         this.anchors = anchors;
-        this.holders = shards == null ? null : shards.offer(Endorser.class, PATIENCE, LocalEndorser::new);
+        this.endorsers = shards == null ? null : shards.offer(Endorser.class, CALL_TIMEOUT, LocalEndorser::new);
     }
 
     private final class LocalEndorser implements Endorser {
@@ -61,7 +65,10 @@ public final class EndorsementService {
         }
     }
 
-    /** The endorsed checkpoint of a ledger that this member holds, with at least a number of blocks. */
+    /**
+     * Returns a checkpoint with the requested endorsements that covers at least {@code atLeast} blocks of a ledger on
+     * this member.
+     */
     public Checkpoint checkpoint(LedgerTarget target, long atLeast, Wanted wanted) throws IOException {
         return covering(target.shard(), Math.max(0, atLeast - 1), wanted);
     }
@@ -89,7 +96,10 @@ public final class EndorsementService {
         return found;
     }
 
-    /** The same receipt with what is wanted. */
+    /**
+     * Reissues a receipt against a checkpoint with the requested endorsements. Returns it unchanged if none are
+     * requested.
+     */
     public Receipt of(Receipt receipt, Wanted wanted) throws IOException {
         if (!wanted.any()) {
             return receipt;
@@ -97,18 +107,19 @@ public final class EndorsementService {
         long sequence = receipt.sequence();
         long height = receipt.height();
         NodeShards shards = node.shards();
-        Receipt moved = shards == null || holders == null
+        Receipt reissued = shards == null || endorsers == null
                 ? new LocalEndorser(0).receipt(sequence, height, wanted.witnessed(), wanted.stamped())
-                : holders.service()
+                : endorsers
+                        .service()
                         .call(
                                 shards.all().layout().shardOf(ledgerOf(receipt)),
-                                holder -> holder.receipt(sequence, height, wanted.witnessed(), wanted.stamped()));
+                                endorser -> endorser.receipt(sequence, height, wanted.witnessed(), wanted.stamped()));
         byte[] value = receipt.value();
         byte[] salt = receipt.salt();
-        return value == null || salt == null ? moved : moved.withValue(value, salt);
+        return value == null || salt == null ? reissued : reissued.withValue(value, salt);
     }
 
-    /** The same bundle with what is wanted in each part. */
+    /** Reissues each part of a transaction's bundle against a checkpoint with the requested endorsements. */
     public Bundle of(Bundle bundle, Wanted wanted) throws IOException {
         List<Bundle.Part> parts = new ArrayList<>();
         for (Bundle.Part part : bundle.parts()) {
@@ -117,7 +128,7 @@ public final class EndorsementService {
         return new Bundle(parts);
     }
 
-    /** The same evidence of a write with what is wanted in each receipt. */
+    /** Reissues each receipt in the proof of a write against a checkpoint with the requested endorsements. */
     public WriteProof of(WriteProof written, Wanted wanted) throws IOException {
         Receipt request = written.request();
         return new WriteProof(

@@ -36,36 +36,57 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes evidence files. A member that holds a ledger writes and seals its part.
+ * Creates evidence files: HTML reports of histories or query results, with their proofs. Each shard contributes one
+ * <i>part</i>, which a member that stores the shard writes and signs. This class collects the parts, and embeds them in
+ * the HTML page.
  *
- * <p>Threading: any thread. Calls block.
+ * <p>Threading: thread-safe. Calls block.
  */
 public final class EvidenceFiles {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-    private static final long TURN_SECONDS = 20;
+    private static final Duration CALL_TIMEOUT = Duration.ofMinutes(2);
+    private static final long PERMIT_WAIT_SECONDS = 20;
 
     private final Node node;
     private final AnchorScheduler anchors;
-    private final NodeShards.@Nullable ServiceLocator<PartWriter> holders;
+    private final NodeShards.@Nullable ServiceLocator<PartWriter> partWriters;
 
-    /** A part is in memory several times while it is written, also for another member. So one is written at a time. */
-    private final Semaphore turn = new Semaphore(1, true);
+    /**
+     * Limits this member to writing one part at a time, including parts for other members, because writing a part holds
+     * several copies of it in memory.
+     */
+    private final Semaphore writePermit = new Semaphore(1, true);
 
-    /** What a member offers for each ledger that it holds. The member that asks checks the rights. */
+    /**
+     * The remote interface through which a member writes the evidence file part of each shard that it stores. The
+     * calling member checks the permissions.
+     */
     public interface PartWriter {
-        /** As {@link EvidenceWriter#write}, with every write that the ledger has acknowledged. */
+        /**
+         * Writes a part with the histories of the selected records, covering every write that the ledger has
+         * acknowledged. For a table with state proofs, it includes the proof of completeness. See
+         * {@link EvidenceWriter#write}.
+         */
         byte[] part(EvidenceSelection selection, EvidenceRights rights, String page, long made, int bytesMax)
                 throws IOException;
 
-        /** The same without the proof that nothing is missing. A member of release 0.1.0 refuses the call. */
+        /**
+         * Writes a part like {@link #part}, but without the proof of completeness. A member of release 0.1.0 rejects
+         * this call.
+         */
         byte[] partWithoutCompleteness(
                 EvidenceSelection selection, EvidenceRights rights, String page, long made, int bytesMax)
                 throws IOException;
 
-        /** As {@link AnswerWriter#write}. A member of release 0.3.0 refuses the call. */
+        /**
+         * Writes a part with the result of a query; see {@link AnswerWriter#write}. A member of release 0.3.0 rejects
+         * this call.
+         */
         byte[] answer(AnswerRequest request, int bytesMax) throws IOException;
 
-        /** As {@link #part}, in version 4. A member of release 0.4.0 refuses the call. */
+        /**
+         * Writes a part with record histories like {@link #part}, but in format version 4, which adds recording gaps. A
+         * member of release 0.4.0 rejects this call.
+         */
         byte[] partWithBreaks(
                 EvidenceSelection selection,
                 EvidenceRights rights,
@@ -77,13 +98,17 @@ public final class EvidenceFiles {
                 int bytesMax)
                 throws IOException;
 
-        /** As {@link #answer}, in version 4. A member of release 0.4.0 refuses the call. */
+        /**
+         * Writes a part with a query's result like {@link #answer}, but in format version 4, which adds recording gaps.
+         * A member of release 0.4.0 rejects this call.
+         */
         byte[] answerWithBreaks(AnswerRequest request, Recording recording, boolean admin, int bytesMax)
                 throws IOException;
 
         /**
-         * As {@link #answerWithBreaks}. A member of release 0.5.0 refuses the call, so the caller knows that the part
-         * has no record outside the answer.
+         * Writes a part like {@link #answerWithBreaks}, with the guarantee that it discloses no record outside the
+         * query's result. The separate method provides that guarantee, because a member of release 0.5.0, which might
+         * add such records, rejects this call.
          */
         byte[] answerWithoutOtherRecords(AnswerRequest request, Recording recording, boolean admin, int bytesMax)
                 throws IOException;
@@ -93,14 +118,14 @@ public final class EvidenceFiles {
         NodeShards shards = node.shards();
         this.node = node;
         this.anchors = anchors;
-        this.holders = shards == null ? null : shards.offer(PartWriter.class, PATIENCE, LocalPartWriter::new);
+        this.partWriters = shards == null ? null : shards.offer(PartWriter.class, CALL_TIMEOUT, LocalPartWriter::new);
     }
 
     /**
-     * The file with as much as the caller may see.
+     * Creates an evidence file with the histories of the selected records, limited to what the caller may see.
      *
-     * @param complete whether a proved table gets the proof that nothing is missing
-     * @param withBreaks whether the caller asks for version 4
+     * @param complete whether to include the proof of completeness if the table has state proofs
+     * @param withBreaks whether the caller requests format version 4, which includes recording gaps
      */
     public byte[] make(AccessGuard guard, EvidenceSelection selection, boolean complete, boolean withBreaks)
             throws IOException {
@@ -118,9 +143,9 @@ public final class EvidenceFiles {
                 selection,
                 rights,
                 only,
-                left -> holder -> complete
-                        ? holder.part(selection, rights, hash, made, left)
-                        : holder.partWithoutCompleteness(selection, rights, hash, made, left));
+                bytesLeft -> holder -> complete
+                        ? holder.part(selection, rights, hash, made, bytesLeft)
+                        : holder.partWithoutCompleteness(selection, rights, hash, made, bytesLeft));
         Task<byte[]> newest = () -> {
             Recording recording = node.store().recording(selection.table(), null, ReadPoint.NOW);
             boolean admin = guard.now().isAdmin();
@@ -129,15 +154,15 @@ public final class EvidenceFiles {
                     selection,
                     rights,
                     only,
-                    left -> holder -> holder.partWithBreaks(
-                            selection, rights, Hash.parse(hash), made, complete, recording, admin, left));
+                    bytesLeft -> holder -> holder.partWithBreaks(
+                            selection, rights, Hash.parse(hash), made, complete, recording, admin, bytesLeft));
         };
         return withBreaks ? newestServed(newest, older) : older.run();
     }
 
     /**
-     * A shard whose members all run an older release serves only the older call. The file's verdict then says what it
-     * lacks.
+     * Runs {@code newest}, and falls back to {@code older} if no member serves that call, as when all members of a
+     * shard run an older release. The file's verdict then reports what is missing.
      */
     private static byte[] newestServed(Task<byte[]> newest, Task<byte[]> older) throws IOException {
         try {
@@ -148,10 +173,11 @@ public final class EvidenceFiles {
     }
 
     /**
-     * The file that answers a question, with as much as the caller may see.
+     * Creates an evidence file with the result of a query, limited to what the caller may see.
      *
-     * @param complete whether it gets the count, the roots and the proofs of state
-     * @param withBreaks whether the caller asks for version 4
+     * @param complete whether to include the evidence of completeness: the entry count, the table roots and the state
+     *     proofs
+     * @param withBreaks whether the caller requests format version 4, which includes recording gaps
      */
     public byte[] answer(AccessGuard guard, EvidenceQuestion question, boolean complete, boolean withBreaks)
             throws IOException {
@@ -163,8 +189,8 @@ public final class EvidenceFiles {
         guard.logRead("evidence", question.table(), question.range());
         long made = node.database().snapshot().timeMicros();
         AnswerRequest request = AnswerRequest.of(node.store(), question, rights, made, complete);
-        Task<byte[]> older =
-                () -> collect(guard, question.wholeTable(), rights, -1, left -> holder -> holder.answer(request, left));
+        Task<byte[]> older = () -> collect(
+                guard, question.wholeTable(), rights, -1, bytesLeft -> holder -> holder.answer(request, bytesLeft));
         Task<byte[]> newest = () -> answerWithBreaks(guard, request, caller.isAdmin());
         try {
             return withBreaks ? newestServed(newest, older) : older.run();
@@ -176,8 +202,8 @@ public final class EvidenceFiles {
     }
 
     /**
-     * The file in version 4. It goes without the proof of completeness if an older member would add other records for
-     * that.
+     * Creates a query's evidence file in format version 4. It omits the proof of completeness if only an older member
+     * is available, and that member would disclose other records for the proof.
      */
     private byte[] answerWithBreaks(AccessGuard guard, AnswerRequest request, boolean admin) throws IOException {
         Recording recording = request.question().recording(node.store());
@@ -188,21 +214,22 @@ public final class EvidenceFiles {
                 table,
                 request.rights(),
                 -1,
-                left -> holder -> holder.answerWithBreaks(forOlder, recording, admin, left));
+                bytesLeft -> holder -> holder.answerWithBreaks(forOlder, recording, admin, bytesLeft));
         Task<byte[]> fromUpgradedMembers = () -> collect(
                 guard,
                 table,
                 request.rights(),
                 -1,
-                left -> holder -> holder.answerWithoutOtherRecords(request, recording, admin, left));
-        // The search for an upgraded member takes seconds to fail, so it is made only if it can give a better file.
+                bytesLeft -> holder -> holder.answerWithoutOtherRecords(request, recording, admin, bytesLeft));
+        // Looking for an upgraded member takes seconds to fail, so do it only if that can produce a better file.
         return forOlder.equals(request) ? fromAnyMember.run() : newestServed(fromUpgradedMembers, fromAnyMember);
     }
 
     /**
-     * Asks each shard for its part, and puts the page around the parts.
+     * Requests each shard's part, checks that the caller's permissions are unchanged, and embeds the parts in the HTML
+     * page.
      *
-     * @param only the shard of the only part, or -1 for all
+     * @param only the one shard to include, or -1 for all shards
      * @param calls takes the size limit of a part in bytes, and returns the call that writes the part
      */
     private byte[] collect(
@@ -215,13 +242,13 @@ public final class EvidenceFiles {
         List<byte[]> parts = new ArrayList<>();
         for (int shard = 0; shard < guard.store().ledgers().size(); shard++) {
             if (only < 0 || only == shard) {
-                int left = EvidenceWriter.BYTES_MAX
+                int bytesLeft = EvidenceWriter.BYTES_MAX
                         - parts.stream().mapToInt(part -> part.length).sum();
-                ShardService.Call<PartWriter, byte[]> write = calls.apply(left);
+                ShardService.Call<PartWriter, byte[]> write = calls.apply(bytesLeft);
                 parts.add(
-                        holders == null
+                        partWriters == null
                                 ? write.on(new LocalPartWriter(0))
-                                : holders.service().call(shard, write));
+                                : partWriters.service().call(shard, write));
             }
         }
         if (!rights.equals(visibility(Task.await(guard.current(Consistency.LINEARIZABLE, 0)), selection))) {
@@ -231,7 +258,10 @@ public final class EvidenceFiles {
         return EvidencePage.current().around(parts);
     }
 
-    /** An auditor who may not read the table gets the file without values. */
+    /**
+     * Returns what a caller may see in an evidence file, and throws if that is nothing. An auditor without read
+     * permission for the table gets the file without values.
+     */
     public static EvidenceRights visibility(Caller caller, EvidenceSelection selection) {
         if (!caller.mayAudit()) {
             caller.requireRead(selection.table());
@@ -239,7 +269,7 @@ public final class EvidenceFiles {
         return new EvidenceRights(caller.mayRead(selection.table()), caller.mayAudit(), caller.id());
     }
 
-    /** Writes the part of a replica that has every acknowledged write. */
+    /** Writes a shard's part from a replica that has applied every acknowledged write. */
     private interface Writing {
         byte[] part(Node ledger, List<AnchoredCheckpoint> anchored) throws IOException;
     }
@@ -266,7 +296,7 @@ public final class EvidenceFiles {
 
         @Override
         public byte[] answer(AnswerRequest request, int bytesMax) throws IOException {
-            return inTurn(
+            return withWritePermit(
                     request.question().table(),
                     (ledger, anchored) -> new AnswerWriter(ledger, ledger::cosigned, request, bytesMax)
                             .write(ledger::cosignedCheckpoint, anchored));
@@ -283,7 +313,7 @@ public final class EvidenceFiles {
                 boolean admin,
                 int bytesMax)
                 throws IOException {
-            return inTurn(
+            return withWritePermit(
                     selection.table(),
                     (ledger, anchored) -> new EvidenceWriter(ledger, ledger::cosigned, selection, rights, bytesMax)
                             .write(ledger::cosignedCheckpoint, anchored, page, made, complete, recording, admin));
@@ -292,7 +322,7 @@ public final class EvidenceFiles {
         @Override
         public byte[] answerWithBreaks(AnswerRequest request, Recording recording, boolean admin, int bytesMax)
                 throws IOException {
-            return inTurn(
+            return withWritePermit(
                     request.question().table(),
                     (ledger, anchored) -> new AnswerWriter(ledger, ledger::cosigned, request, bytesMax)
                             .write(ledger::cosignedCheckpoint, anchored, recording, admin));
@@ -312,28 +342,28 @@ public final class EvidenceFiles {
                 int bytesMax,
                 boolean complete)
                 throws IOException {
-            return inTurn(
+            return withWritePermit(
                     selection.table(),
                     (ledger, anchored) -> new EvidenceWriter(ledger, ledger::cosigned, selection, rights, bytesMax)
                             .write(ledger.cosignedCheckpoint(), anchored, Hash.parse(page), made, complete));
         }
 
-        private byte[] inTurn(TableName table, Writing writing) throws IOException {
-            awaitTurn();
+        private byte[] withWritePermit(TableName table, Writing writing) throws IOException {
+            acquireWritePermit();
             try {
                 Node ledger = node.ledger(shard);
                 List<AnchoredCheckpoint> anchored = anchors.newest(shard);
                 new LedgerProver(ledger, node.shards(), true).awaitEntries(table);
                 return writing.part(ledger, anchored);
             } finally {
-                turn.release();
+                writePermit.release();
             }
         }
     }
 
-    private void awaitTurn() throws InterruptedIOException {
+    private void acquireWritePermit() throws InterruptedIOException {
         try {
-            if (!turn.tryAcquire(TURN_SECONDS, TimeUnit.SECONDS)) {
+            if (!writePermit.tryAcquire(PERMIT_WAIT_SECONDS, TimeUnit.SECONDS)) {
                 throw new StoreException(
                         ErrorCode.BUSY, "other evidence files are being made: repeat the request later");
             }

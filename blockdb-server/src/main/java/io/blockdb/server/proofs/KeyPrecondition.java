@@ -8,20 +8,22 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The keys that the client of a verified write trusts. If they cannot reach its threshold, the client could never
- * verify the write, so the server refuses it. This only spares honest parties a write in doubt, and proves nothing.
+ * The signing keys that the client of a verified write trusts. If too few members sign with those keys, the client
+ * could never verify the write, so the server rejects it beforehand. This only spares honest parties an unverifiable
+ * write, and is not a security check.
  *
- * @param ids the key ids, of any ledgers
- * @param threshold how many members must sign with such a key
+ * @param ids the ids of the trusted keys, which may belong to any ledgers
+ * @param threshold the number of members that must sign with a trusted key
  */
 public record KeyPrecondition(Set<String> ids, int threshold) {
-    /** The keys that sign for a ledger now: one for each member. */
+    /** Returns the keys with which a ledger's members currently sign. */
     static List<LedgerKey> signing(BlockDb db) throws IOException {
         List<LedgerKey> active = db.keys().stream().filter(LedgerKey::active).toList();
         if (active.stream().map(LedgerKey::node).distinct().count() == active.size()) {
             return active;
         }
-        // A prepared key waits for as long as its predecessor signs.
+        // A member has two active keys during a rotation. The prepared key is not in use while the old one still signs,
+        // so prefer the keys that signed the newest checkpoint.
         Checkpoint newest = db.newestCheckpoint();
         List<LedgerKey> signed = active.stream()
                 .filter(key -> newest != null
@@ -34,7 +36,7 @@ public record KeyPrecondition(Set<String> ids, int threshold) {
                 .toList();
     }
 
-    /** Whether enough members sign with a trusted key. */
+    /** Returns whether at least {@code threshold} members sign with a trusted key. */
     boolean holdsFor(List<LedgerKey> signing) {
         return signing.stream()
                         .filter(key -> ids.contains(key.key().keyId()))
@@ -44,7 +46,7 @@ public record KeyPrecondition(Set<String> ids, int threshold) {
                 >= threshold;
     }
 
-    /** Why a write to a ledger with these keys is refused. */
+    /** Returns the error message for a write to a ledger whose signing keys fail this precondition. */
     String refusal(List<LedgerKey> signing) {
         List<String> others = signing.stream()
                 .map(key -> key.key().keyId())

@@ -34,22 +34,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes proofs from a ledger that this server holds. It checks no rights.
+ * Creates proofs from this server's replica of one ledger. It checks no permissions.
  *
- * <p>Threading: any thread. Calls block.
+ * <p>Threading: thread-safe. Calls block.
  */
 final class LedgerProver implements MemberProofCalls {
     private static final Logger LOG = LoggerFactory.getLogger(LedgerProver.class);
 
     private final Node node;
 
-    /** Whether receipts and consistency proofs wait until this replica has every acknowledged write. */
+    /**
+     * Whether receipts, state proofs and consistency proofs first wait until this replica has applied every
+     * acknowledged write.
+     */
     private final boolean catchesUp;
 
-    /** Null without shards. */
+    /** The cluster's shards; null if the database is not sharded. */
     private final @Nullable NodeShards shards;
 
-    /** How many members sign the evidence of a write, if it is cosigned. */
+    /** The number of members whose signatures to collect for the cosigned proof of a write. */
     private final int signatures;
 
     LedgerProver(Node node, @Nullable NodeShards shards, boolean catchesUp) {
@@ -63,7 +66,7 @@ final class LedgerProver implements MemberProofCalls {
         this.signatures = signatures;
     }
 
-    /** The same prover for a caller that requires only some members to sign its evidence. */
+    /** Returns a copy of this prover that needs only {@code required} members' signatures for the proof of a write. */
     LedgerProver requiring(int required) {
         return new LedgerProver(node, shards, catchesUp, required);
     }
@@ -94,7 +97,11 @@ final class LedgerProver implements MemberProofCalls {
         return state(request, () -> {});
     }
 
-    /** @param beforeReading runs after the wait for a root, and before the page takes memory */
+    /**
+     * Returns one page of a state proof.
+     *
+     * @param beforeReading runs after the wait for a table root, and before memory is allocated for the page
+     */
     StateProof state(StateRequest request, Runnable beforeReading) throws IOException {
         awaitEntries(request.table());
         StateProof proof = node.database().provedTables().prove(request.question(), request.limit(), beforeReading);
@@ -106,7 +113,13 @@ final class LedgerProver implements MemberProofCalls {
         return stateWithTail(request, known, () -> {});
     }
 
-    /** @param beforeReading as for {@link #state(StateRequest, Runnable)} */
+    /**
+     * Returns the proof of a key's newest entry, as a state proof plus the <i>tail</i> of the table's entries since its
+     * root.
+     *
+     * @param beforeReading runs after the wait for a table root, and before memory is allocated for the page; it may
+     *     run twice
+     */
     TailedProof stateWithTail(StateRequest request, TailedProof.Known known, Runnable beforeReading)
             throws IOException {
         awaitEntries(request.table());
@@ -127,7 +140,8 @@ final class LedgerProver implements MemberProofCalls {
         } catch (CannotSignException | CheckpointPendingException e) {
             LOG.debug("the members have not signed a tail of table '{}'", request.table(), e);
         }
-        // A member that cannot count, or has passed over this root, may still confirm the next one.
+        // Fall back to a proof without a tail. A member that cannot count the tail's entries, or has skipped this root,
+        // may still confirm the next root.
         return new TailedProof(state(request, beforeReading), null);
     }
 
@@ -149,7 +163,10 @@ final class LedgerProver implements MemberProofCalls {
         }
     }
 
-    /** Waits until the acknowledged writes to a table are entries of this replica. */
+    /**
+     * Waits until the acknowledged writes to a table are entries in this replica's ledger, including those of committed
+     * cross-shard transactions. The initial catch-up with the leader happens only if {@link #catchesUp} is set.
+     */
     void awaitEntries(TableName table) throws IOException {
         BlockDb db = catchesUp ? current() : node.database();
         if (shards != null && finishParts(shards.all(), db, table)) {
@@ -158,8 +175,9 @@ final class LedgerProver implements MemberProofCalls {
     }
 
     /**
-     * A transaction over shards is acknowledged before its parts have written their entries. A proof shows only
-     * entries, so the parts of committed transactions are finished first. Returns whether there were any.
+     * Resolves the committed cross-shard transactions that are still prepared in this shard and write to a table, and
+     * returns whether there were any. Such a transaction is acknowledged before its participants write their entries,
+     * but a proof can show only entries.
      */
     private static boolean finishParts(Shards all, BlockDb db, TableName table) throws IOException {
         boolean any = false;
@@ -221,7 +239,7 @@ final class LedgerProver implements MemberProofCalls {
 
     @Override
     public Optional<WriteProof> ofRequest(String author, byte[] requestId, boolean cosigned) throws IOException {
-        // A write is final. Only a replica that lacks it must catch up.
+        // A committed write is final, so try the local state first, and catch up only if the write is missing.
         WriteProof known = evidence(node.database(), cosigned).ofRequest(author, requestId);
         return Optional.ofNullable(
                 known != null ? known : evidence(current(), cosigned).ofRequest(author, requestId));

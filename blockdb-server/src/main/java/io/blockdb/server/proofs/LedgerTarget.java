@@ -5,19 +5,20 @@ import io.blockdb.server.security.GuardedStore;
 import java.io.IOException;
 
 /**
- * Who asks, and about which ledger.
+ * The caller of a request, and the ledger that the request addresses.
  *
- * @param guard the caller's rights
- * @param shard the ledger; 0 if there is one. This member must hold it, except for receipts and consistency proofs
- * @param all whether the request is about all ledgers, as far as it can be
+ * @param guard the caller's permissions
+ * @param shard the ledger's shard number; 0 in an unsharded database. This member must store the shard, except for
+ *     receipts and consistency proofs
+ * @param all whether the request addresses all ledgers, as far as the operation supports that
  */
 public record LedgerTarget(AccessGuard guard, int shard, boolean all) {
-    /** The keys that the request is about. */
+    /** Returns the store that the request addresses: the whole database, or this member's replica of one shard. */
     public GuardedStore store() {
         return all ? guard.store() : guard.ledger(shard);
     }
 
-    /** The id of the ledger in hex. */
+    /** Returns the id of the addressed ledger, in hex. */
     public String ledger() throws IOException {
         return guard.store().ledgers().get(shard);
     }

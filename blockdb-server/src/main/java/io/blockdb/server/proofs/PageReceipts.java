@@ -11,10 +11,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The receipts of one page of a scan. Those of a local ledger share a checkpoint, so the members cosign once, and
- * beside a writer the client needs one consistency proof.
+ * Creates the receipts for one page of a scan. Receipts from the same local ledger share a checkpoint. The members
+ * therefore cosign only once, and the client needs only one consistency proof even during concurrent writes.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 public final class PageReceipts {
     private final ProofService proofs;
@@ -22,7 +22,11 @@ public final class PageReceipts {
     private final boolean cosigned;
     private final Map<Integer, Shared> byShard = new HashMap<>();
 
-    /** @param entries how many entries the checkpoint covers */
+    /**
+     * The checkpoint that is reused for one ledger's receipts.
+     *
+     * @param entries the number of entries that the checkpoint covers
+     */
     private record Shared(Checkpoint checkpoint, long entries) {}
 
     PageReceipts(ProofService proofs, TableName table, boolean cosigned) {
@@ -32,8 +36,8 @@ public final class PageReceipts {
     }
 
     /**
-     * As {@link ProofService#receipt(LedgerTarget, TableName, byte[], long, boolean)}, for an entry that the scan has
-     * listed.
+     * Returns the receipt of an entry that the scan has listed, reusing the page's checkpoint if that covers the entry.
+     * Otherwise this is {@link ProofService#receipt(LedgerTarget, TableName, byte[], long, boolean)}.
      */
     public @Nullable Receipt of(LedgerTarget target, byte[] key, long sequence) throws IOException {
         Shared shared = byShard.get(target.shard());

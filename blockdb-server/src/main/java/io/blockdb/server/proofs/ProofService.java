@@ -38,16 +38,24 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the proofs that LEDGER.md defines: receipts, checkpoints, consistency proofs and state proofs.
+ * Serves the proofs that LEDGER.md defines: receipts, checkpoints, consistency proofs and state proofs. It checks the
+ * caller's permissions for the entries that a proof reveals, and calls another member if this one does not store the
+ * shard.
  *
- * <p>Threading: any thread. Calls block.
+ * <p>Threading: thread-safe. Calls block.
  */
 public final class ProofService {
-    /** As a number of signatures: those of a majority, and of every other member that answers in time. */
+    /**
+     * A signature count that requests the signatures of a majority, plus those of every other member that responds in
+     * time.
+     */
     public static final int ALL_SIGNATURES = Integer.MAX_VALUE;
 
-    /** A replica may have to read blocks back before it signs them. */
-    private static final Duration PATIENCE = Duration.ofSeconds(40);
+    /**
+     * The timeout for a proof request to another member. It is long because the replica may first have to verify blocks
+     * by reading them back before it signs them.
+     */
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(40);
 
     private static final long TAIL_RETRY_NANOS = Duration.ofSeconds(5).toNanos();
 
@@ -56,7 +64,10 @@ public final class ProofService {
     private final EvidenceFiles evidence;
     private final NodeShards.@Nullable ServiceLocator<MemberProofCalls> provers;
 
-    /** For each shard, {@link System#nanoTime} when another member has last failed to serve a tail. */
+    /**
+     * For each shard, the {@link System#nanoTime} of the last failed {@link MemberProofCalls#stateWithTail} call to
+     * another member.
+     */
     private final Map<Integer, Long> tailFailedAt = new ConcurrentHashMap<>();
 
     public ProofService(Node node, AnchorScheduler anchors) {
@@ -67,20 +78,22 @@ public final class ProofService {
         this.provers = shards == null
                 ? null
                 : shards.offer(
-                        MemberProofCalls.class, PATIENCE, shard -> new LedgerProver(shards.node(shard), shards, true));
+                        MemberProofCalls.class,
+                        CALL_TIMEOUT,
+                        shard -> new LedgerProver(shards.node(shard), shards, true));
     }
 
-    /** Adds cosignatures and time stamps to these proofs. */
+    /** Returns the service that reissues proofs with witness cosignatures and timestamps. */
     public EndorsementService endorsements() {
         return endorsements;
     }
 
-    /** Puts these proofs into evidence files. */
+    /** Returns the service that creates evidence files. */
     public EvidenceFiles evidence() {
         return evidence;
     }
 
-    /** Makes the proofs of batches and transactions. */
+    /** Returns the service for the proofs of whole batches and transactions. */
     public WriteProofs writes() {
         return new WriteProofs(node, this);
     }
@@ -89,20 +102,25 @@ public final class ProofService {
         return node.ledger(target.shard()).database();
     }
 
-    /** The caller with the rights that hold for what was just read of a ledger. Shard 0 has the rights itself. */
+    /**
+     * Returns the caller with permissions that are recent enough to authorise a preceding read of the target's ledger.
+     * Shard 0 stores the permissions itself. For any other shard, this waits for shard 0 to catch up.
+     */
     public static Caller reader(LedgerTarget target) throws IOException {
         AccessGuard guard = target.guard();
         return target.shard() == 0 ? guard.now() : Task.await(guard.current(Consistency.LINEARIZABLE, 0));
     }
 
     /**
-     * The receipt of an entry of a key, or null if there is none.
+     * Returns the receipt of one of a key's entries, with the value if the caller may read it; null if there is no such
+     * entry.
      *
-     * @param sequence the entry's sequence, or -1 for the newest entry
+     * @param sequence the entry's sequence, or -1 for the key's newest entry
      */
     public @Nullable Receipt receipt(LedgerTarget target, TableName table, byte[] key, long sequence, boolean cosigned)
             throws IOException {
-        // Only the entry of an erasure says whose it is. So a reader learns nothing of one that it does not get.
+        // Only an erasure's value says which table it concerns, so its permission check must follow the read. To a
+        // non-auditor, a missing erasure must then look the same as a forbidden one.
         boolean erasure = table.equals(ReceiptRights.ERASURES);
         if (!erasure) {
             requireReceipt(target.guard().now(), table, key, null);
@@ -118,31 +136,33 @@ public final class ProofService {
         return null;
     }
 
-    /** Makes the receipts for one page of a scan. */
+    /** Returns a factory for the receipts of one page of a scan, which share a checkpoint. */
     public PageReceipts pageReceipts(TableName table, boolean cosigned) {
         return new PageReceipts(this, table, cosigned);
     }
 
-    /** The receipt of the entry with a sequence. */
+    /** Returns the receipt of the entry at a sequence, with the value if the caller may read it. */
     public Receipt receipt(LedgerTarget target, long sequence, boolean cosigned) throws IOException {
         Receipt receipt = of(target, prover -> prover.receiptAt(sequence, cosigned));
         return shown(target, reader(target), receipt);
     }
 
     /**
-     * One page of a proof of state.
+     * Returns one page of a state proof.
      *
-     * @param beforeReading runs after the wait for a root, and before the page takes memory; it may run twice
+     * @param beforeReading runs after the wait for a table root, and before memory is allocated for the page; it may
+     *     run twice
      */
     public StateProof state(LedgerTarget target, StateRequest request, Runnable beforeReading) throws IOException {
         return state(target, request, null, beforeReading).page();
     }
 
     /**
-     * As {@link #state(LedgerTarget, StateRequest, Runnable)}. Rights are granted for whole tables, so the caller could
-     * get each receipt of a tail by itself.
+     * Returns one page of a state proof like {@link #state(LedgerTarget, StateRequest, Runnable)}, optionally with the
+     * <i>tail</i> of the table's entries since its latest root. The tail needs no further permission check, because
+     * permissions apply to whole tables.
      *
-     * @param known the tail that the caller has checked last; null if it takes none
+     * @param known the tail that the caller has last verified; null if the caller does not accept tails
      */
     public TailedProof state(
             LedgerTarget target, StateRequest request, TailedProof.@Nullable Known known, Runnable beforeReading)
@@ -163,15 +183,16 @@ public final class ProofService {
                     : prover.stateWithTail(request, known, beforeReading);
         } else {
             beforeReading.run();
-            proof = stateOfAnother(target.shard(), request, known);
+            proof = remoteState(target.shard(), request, known);
         }
         return seesValue(here ? target.guard().now() : reader(target), request.table()) ? proof : proof.withheld();
     }
 
     /**
-     * A member of an older release does not serve tails. So after a failed attempt, the shard is not asked for a while.
+     * Fetches a state proof from another member that stores the shard. A member of an older release does not serve
+     * proofs with a tail, so after a failed attempt, only plain proofs are requested from that shard for a while.
      */
-    private TailedProof stateOfAnother(int shard, StateRequest request, TailedProof.@Nullable Known known)
+    private TailedProof remoteState(int shard, StateRequest request, TailedProof.@Nullable Known known)
             throws IOException {
         Long failed = tailFailedAt.get(shard);
         if (known != null && provers != null && (failed == null || System.nanoTime() - failed > TAIL_RETRY_NANOS)) {
@@ -184,27 +205,37 @@ public final class ProofService {
         return new TailedProof(ask(shard, prover -> prover.state(request)), null);
     }
 
-    /** Waits until the next proof of a ledger covers every acknowledged write. Other members do that by themselves. */
+    /**
+     * Waits until this member's replica of a ledger has applied every acknowledged write. Does nothing if the ledger is
+     * on other members, which catch up by themselves before each proof.
+     */
     public void awaitCurrent(LedgerTarget target) throws IOException {
         if (isHere(target)) {
             Task.await(node.ledger(target.shard()).awaitCurrent(Consistency.LINEARIZABLE, 0));
         }
     }
 
-    /** Whether this member holds a ledger. */
+    /** Returns whether this member stores a replica of the target's ledger. */
     public boolean isHere(LedgerTarget target) throws IOException {
         NodeShards shards = node.shards();
         return shards == null || shards.store().isHere(target.shard());
     }
 
-    /** Asks this member's replica as it is, or else a member that holds the ledger. */
+    /**
+     * Runs a proof call on this member's replica without catching up first or, if there is none, on a member that
+     * stores the ledger.
+     */
     <R> R of(LedgerTarget target, ShardService.Call<MemberProofCalls, R> call) throws IOException {
         return isHere(target)
                 ? call.on(new LedgerProver(node.ledger(target.shard()), node.shards(), false))
                 : ask(target.shard(), call);
     }
 
-    /** A reader gets the system entries about its tables with their values, but not the reason of an erasure. */
+    /**
+     * Checks that the caller may obtain a receipt, logs the read, and removes the value unless the caller may see it. A
+     * reader of a table may see the values of the system entries about that table, except for erasures, whose values
+     * contain their reasons.
+     */
     static Receipt shown(LedgerTarget target, Caller caller, Receipt receipt) throws IOException {
         TableName table = TableName.of(receipt.table());
         requireReceipt(caller, table, receipt.key(), receipt.value());
@@ -221,8 +252,8 @@ public final class ProofService {
     }
 
     /**
-     * A caller who may audit but not read gets the proof without the value. A caller who may do neither must not learn
-     * that the entry exists.
+     * Returns whether the caller may see a table's values in a proof, which an auditor without read permission may not.
+     * Throws if the caller may neither read nor audit, and so must not even learn that an entry exists.
      */
     private static boolean seesValue(Caller caller, TableName table) {
         boolean reads = caller.mayRead(table);
@@ -233,9 +264,9 @@ public final class ProofService {
     }
 
     /**
-     * The evidence of a moment, for a read of a table.
+     * Returns the proof of which blocks make up the snapshot from which a table was read.
      *
-     * @param at what has led to the moment
+     * @param at the read point from which the snapshot was opened
      */
     public MomentProof moment(
             LedgerTarget target, TableName table, StoreSnapshot moment, ReadPoint at, boolean cosigned)
@@ -248,7 +279,7 @@ public final class ProofService {
         if (shards == null || !cut.hasShards()) {
             return moment(target.shard(), cut.height(0), at, false, rights, cosigned);
         }
-        long unusedEntries = moment.entries(); // Fails if a shard lacks its block.
+        long unusedEntries = moment.entries(); // Throws if a shard lacks its block of the cut.
         List<String> late = shards.all().reads().late(table, cut);
         List<MomentProof> all =
                 shards.all().each(shard -> moment(shard, cut.height(shard), at, true, rights, cosigned));
@@ -258,11 +289,15 @@ public final class ProofService {
                 all.stream().flatMap(each -> each.headers().stream()).toList());
     }
 
-    /** The moment in one ledger. Where the caller may see no entry of a block, it gets the header alone. */
+    /**
+     * Returns the proof of a snapshot's position in one ledger. If the caller may see no entry of a boundary block, the
+     * proof has that block's header instead of a receipt.
+     */
     private MomentProof moment(
             int shard, long height, ReadPoint at, boolean inCut, ReceiptRights rights, boolean cosigned)
             throws IOException {
-        // A block that is fixed shows its time in answer to any time.
+        // With explicit heights there is no requested time, so pass 0: any time makes the prover include the fixed
+        // block's timestamp.
         Long micros = at.cut() != null ? Long.valueOf(0) : at.micros();
         boolean fixed = inCut || at.cut() != null;
         MomentProof.Ledger seen = ask(shard, prover -> prover.moment(height, micros, fixed, rights, cosigned));
@@ -280,7 +315,7 @@ public final class ProofService {
         return new MomentProof(List.of(ledger), List.of(), headers);
     }
 
-    /** The newest checkpoint, or a new one if that has fewer blocks than asked. */
+    /** Returns the ledger's newest checkpoint, or signs a new one if that covers fewer than {@code atLeast} blocks. */
     public Checkpoint checkpoint(LedgerTarget target, long atLeast, boolean cosigned) throws IOException {
         BlockDb db = database(target);
         long blocks = db.snapshot().height() + 1;
@@ -292,30 +327,35 @@ public final class ProofService {
         return newest == null || newest.treeSize() < atLeast ? db.checkpoint() : newest;
     }
 
-    /** As {@link MemberProofCalls#growth}. */
+    /**
+     * Returns a consistency proof that the ledger's first {@code from} blocks are a prefix of its first {@code to}
+     * blocks.
+     *
+     * @param to a block count, or -1 for that of the newest checkpoint
+     */
     public GrowthProof growth(LedgerTarget target, long from, long to) throws IOException {
         return of(target, prover -> prover.growth(from, to));
     }
 
-    /** As {@link BlockDb#stolenKeys}. */
+    /** Returns the ledger's compromised keys by id, each with the end of its validity. */
     public Map<String, KeyEnd> stolenKeys(LedgerTarget target) throws IOException {
         return database(target).stolenKeys();
     }
 
-    /** As {@link BlockDb#keys}. */
+    /** Returns the ledger's public signing keys, both active and retired, oldest first. */
     public List<LedgerKey> keys(LedgerTarget target) throws IOException {
         return database(target).keys();
     }
 
     /**
-     * Says why a client could not verify a write to a ledger. Returns null if it could, or if this member does not hold
-     * the ledger.
+     * Returns the reason why a client's trusted keys could not verify a write to a ledger. Returns null if they could,
+     * or if this member does not store the ledger.
      */
     public @Nullable String refusal(LedgerTarget target, KeyPrecondition client) throws IOException {
         if (!isHere(target) || client.holdsFor(KeyPrecondition.signing(database(target)))) {
             return null;
         }
-        // This replica may still lack the client's key.
+        // Catch up before rejecting, because this replica may not yet have the entry that adds the client's key.
         awaitCurrent(target);
         List<LedgerKey> signing = KeyPrecondition.signing(database(target));
         return client.holdsFor(signing) ? null : client.refusal(signing);

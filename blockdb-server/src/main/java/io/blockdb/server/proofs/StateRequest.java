@@ -5,17 +5,18 @@ import io.blockdb.proof.StateQuestion;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link StateQuestion} as members send it to each other, with what the server needs besides.
+ * A request for a state proof: the wire form of a {@link StateQuestion}, with the server's own parameters. Cluster
+ * members send this record to each other.
  *
- * @param kind what is asked
- * @param table the table
+ * @param kind whether to prove a key, a history, a prefix or a range
+ * @param table the queried table
  * @param key the key, the prefix, or the start of the range
- * @param end the end of the range, or null
- * @param cursor where the page begins, or null
- * @param at a number of blocks, or -1
- * @param atLeast the fewest blocks that will do, or 0 for the present
- * @param limit of the page
- * @param cosigned whether a majority of the members must confirm the root
+ * @param end the end of the range; null if there is none
+ * @param cursor where the page begins; null for the first page
+ * @param at the block count of the snapshot to prove; -1 if none is specified
+ * @param atLeast the minimum number of blocks that the result must reflect; 0 for the current state
+ * @param limit the maximum page size
+ * @param cosigned whether a majority of the members must confirm the table root
  */
 public record StateRequest(
         StateQuestion.Kind kind,
@@ -27,10 +28,10 @@ public record StateRequest(
         long atLeast,
         int limit,
         boolean cosigned) {
-    /** The limit if a client names none. */
+    /** The default page size of a state proof. */
     public static final int USUAL_LIMIT = 100;
 
-    /** The request for a question. */
+    /** Converts a state query to its wire form. */
     public static StateRequest of(StateQuestion question, int limit, boolean cosigned) {
         return new StateRequest(
                 question.kind(),

@@ -16,15 +16,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The ledger tree in the form of C2SP tlog-tiles. A tile never changes, so it has only blocks that are signed.
+ * Serves the ledger's Merkle tree in the C2SP tlog-tiles format. A tile must never change, so tiles cover only blocks
+ * that are already signed.
  *
- * <p>Threading: any thread. Calls block.
+ * <p>Threading: thread-safe. Calls block.
  */
 public final class TileService {
     private static final int HEIGHT = 8;
     private static final int FULL = 1 << HEIGHT;
 
-    /** A tree has fewer than 2^53 leaves, so it has no higher level. */
+    /** Matches a valid tile level. A tree has fewer than 2^53 leaves, so it has no level above 6. */
     private static final Pattern LEVEL = Pattern.compile("[0-6]");
 
     private static final Pattern INDEX =
@@ -33,7 +34,10 @@ public final class TileService {
     private final Node node;
     private final BlockService blocks;
 
-    /** The hashes of a tile: {@code count} subtrees of a height, after {@code first} such. */
+    /**
+     * The hashes that make up a tile: the roots of {@code count} consecutive subtrees of the given height, starting
+     * with subtree number {@code first}.
+     */
     private record Span(int height, long first, int count) {
         static Span of(String level, String index) {
             Matcher parts = INDEX.matcher(index);
@@ -50,7 +54,7 @@ public final class TileService {
                     "no tile has this path: expected one such as tile/0/x001/067 or tile/entries/000.p/12");
         }
 
-        /** The size of the smallest tree that has the tile. */
+        /** Returns the number of blocks in the smallest tree that contains this tile. */
         long size() {
             return (first + count) << height;
         }
@@ -61,12 +65,12 @@ public final class TileService {
         this.blocks = blocks;
     }
 
-    /** A checkpoint of all blocks that this member has. */
+    /** Returns a signed checkpoint that covers all blocks of this member's replica. */
     public Checkpoint checkpoint(LedgerTarget target) throws IOException {
         return node.ledger(target.shard()).database().checkpoint();
     }
 
-    /** The tile {@code tile/LEVEL/INDEX}. */
+    /** Returns the tile {@code tile/LEVEL/INDEX}: its hashes, concatenated. */
     public byte[] hashes(LedgerTarget target, String level, String index) throws IOException {
         List<Hash> hashes = signed(target, Span.of(level, index));
         ByteBuffer tile = ByteBuffer.allocate(hashes.size() * Hash.LENGTH);
@@ -74,7 +78,7 @@ public final class TileService {
         return tile.array();
     }
 
-    /** The bundle {@code tile/entries/INDEX}: the headers of blocks, each after its length. */
+    /** Returns the entry bundle {@code tile/entries/INDEX}: block headers, each prefixed with its 16-bit length. */
     public byte[] entries(LedgerTarget target, String index) throws IOException {
         Span span = Span.of("0", index);
         List<Hash> hashes = signed(target, span);
@@ -93,7 +97,7 @@ public final class TileService {
     private List<Hash> signed(LedgerTarget target, Span span) throws IOException {
         Node ledger = node.ledger(target.shard());
         if (ledger.database().engine().publishedBlocks() < span.size()) {
-            // The client may have its checkpoint from a member that is further.
+            // Catch up first, because the client may have got its checkpoint from a member that is ahead of this one.
             Task.await(ledger.awaitCurrent(Consistency.LINEARIZABLE, 0));
         }
         BlockDb db = ledger.database();

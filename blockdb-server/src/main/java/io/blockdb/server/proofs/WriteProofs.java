@@ -30,9 +30,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the proofs of whole writes: the bundle of a transaction, and the evidence of a verified batch or commit.
+ * Creates the proofs of whole writes: a transaction's bundle of receipts, and the proof with which an author verifies
+ * its own batch or commit.
  *
- * <p>Threading: any thread. Calls block.
+ * <p>Threading: thread-safe. Calls block.
  */
 public final class WriteProofs {
     private static final Pattern TRANSACTION = Pattern.compile("[!-~]{1,128}");
@@ -47,9 +48,9 @@ public final class WriteProofs {
     }
 
     /**
-     * The proof of all that a transaction has written.
+     * Returns the bundle that proves everything that a transaction wrote, in all shards.
      *
-     * @throws StoreException unless a ledger has its commit
+     * @throws StoreException if no ledger records the transaction's commit
      */
     public Bundle bundle(AccessGuard guard, String id, boolean cosigned) throws IOException {
         List<Bundle.Part> parts = new ArrayList<>();
@@ -61,14 +62,14 @@ public final class WriteProofs {
             throw notCommitted(id);
         }
         Bundle bundle = new Bundle(parts);
-        checkRights(Task.await(guard.current(Consistency.LINEARIZABLE, 0)), bundle);
+        checkPermissions(Task.await(guard.current(Consistency.LINEARIZABLE, 0)), bundle);
         return bundle;
     }
 
     /**
-     * The evidence of the batch that the caller has written with a request id, or null if there is none.
+     * Returns the proof of the batch that the caller wrote with a request id; null if there is none.
      *
-     * @param signatures how many members the caller requires to sign
+     * @param signatures the number of members whose signatures the caller requires
      */
     public @Nullable WriteProof ofRequest(LedgerTarget home, Author onBehalfOf, byte[] requestId, int signatures)
             throws IOException {
@@ -88,7 +89,10 @@ public final class WriteProofs {
         return all == null ? null : new WriteProof(all.parts(), part.outcome(), all.salts());
     }
 
-    /** The evidence of a transaction that the caller has committed, or null if there is none. */
+    /**
+     * Returns the proof of a transaction that the caller committed; null if there is none, or if another principal
+     * wrote it.
+     */
     public @Nullable WriteProof ofTransaction(AccessGuard guard, String id, int signatures) throws IOException {
         List<Bundle.Part> parts = new ArrayList<>();
         List<byte @Nullable []> salts = new ArrayList<>();
@@ -108,7 +112,10 @@ public final class WriteProofs {
                 : null;
     }
 
-    /** The first part with the entry before its writes. Null if that is not needed, or if the caller may not see it. */
+    /**
+     * Returns a proof's first part, extended by the entry that precedes its writes, to show where they begin. Returns
+     * null if the proof already shows that, or if the caller may not see that entry.
+     */
     public Bundle.@Nullable Part start(LedgerTarget home, WriteProof proof) throws IOException {
         if (proof.showsStart()) {
             return null;
@@ -118,7 +125,10 @@ public final class WriteProofs {
         return sees(home.guard().now(), before.entry()) ? part.withPrevious(before) : null;
     }
 
-    /** The calls between members carry no number, so the replica of another member collects all signatures. */
+    /**
+     * Runs a proof call on a replica of a shard. Only a local prover is told how many signatures suffice. Calls between
+     * members cannot carry that number, so a remote replica collects all signatures.
+     */
     private <R> R ask(int shard, int signatures, ShardService.Call<MemberProofCalls, R> call) throws IOException {
         return proofs.ask(
                 shard, prover -> call.on(prover instanceof LedgerProver here ? here.requiring(signatures) : prover));
@@ -131,7 +141,11 @@ public final class WriteProofs {
                 "no ledger has a commit of " + shown + ": it is unknown, open or aborted, or it has written nothing");
     }
 
-    /** Finishes the parts of a committed transaction, and returns its shards, the home first. Decides nothing. */
+    /**
+     * Resolves a committed transaction in all its participant shards, and returns its shards, the home first. The list
+     * is empty if the id is malformed or no shard records a commit. An undecided transaction is never aborted. An
+     * unsharded database returns shard 0 for any well-formed id.
+     */
     private List<Integer> completed(String id) throws IOException {
         if (!TRANSACTION.matcher(id).matches()) {
             return List.of();
@@ -154,8 +168,11 @@ public final class WriteProofs {
         return used;
     }
 
-    /** The caller must be allowed to see every entry. The outcomes come with the entries. */
-    private static void checkRights(Caller caller, Bundle bundle) {
+    /**
+     * Checks that the caller may see every entry of a bundle. Permission for the written entries also covers the
+     * transaction's outcome entries.
+     */
+    private static void checkPermissions(Caller caller, Bundle bundle) {
         Bundle.Part home = bundle.parts().get(0);
         List<byte[]> entries =
                 bundle.parts().stream().flatMap(part -> part.entries().stream()).toList();

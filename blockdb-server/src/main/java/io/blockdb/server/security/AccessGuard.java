@@ -17,74 +17,85 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rights of one caller while it is served. A caller is admitted once, but its request may wait: for its body, for a
- * lock, or until this member has caught up. So the rights are looked up again where they take effect.
+ * Tracks one caller's permissions while its request is served, and hands out the permission-checking views of the
+ * database. A caller is authenticated once, but the request may then wait for its body, for a lock, or for this member
+ * to catch up. The permissions are therefore checked again at the point where they take effect.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class AccessGuard {
     private final CallerAuthenticator authenticator;
     private final Node node;
-    private final RequestMetadata facts;
-    private final Executor threads;
+    private final RequestMetadata request;
+    private final Executor executor;
     private volatile Rights rights;
     private @Nullable StringBuilder deferredReads;
 
     /**
-     * What a caller may do.
+     * A caller's permissions, with the ledger state that they were derived from.
      *
-     * @param basis the entries that say so
-     * @param entries how many entries the ledger had when they were found to be the newest; -1 if never
+     * @param basis conditions that the entries granting these permissions are unchanged
+     * @param entries the ledger's entry count when the permissions were last found to be current; -1 if they have not
+     *     been checked yet
      */
     record Rights(Caller caller, List<Condition.Unchanged> basis, long entries) {}
 
-    AccessGuard(CallerAuthenticator authenticator, Node node, RequestMetadata facts, Caller caller, Executor threads) {
+    AccessGuard(
+            CallerAuthenticator authenticator, Node node, RequestMetadata request, Caller caller, Executor executor) {
         this.authenticator = authenticator;
         this.node = node;
-        this.facts = facts;
-        this.threads = threads;
+        this.request = request;
+        this.executor = executor;
         this.rights = new Rights(caller, List.of(), -1);
     }
 
-    /** All keys, as far as the caller may use them. */
+    /** Returns the whole database, restricted to the caller's permissions. */
     public GuardedStore store() {
         return new GuardedStore(node.store(), this);
     }
 
-    /** This member's replica of one shard with its system tables, to read only. */
+    /**
+     * Returns this member's replica of one shard, including its system tables, restricted to the caller's permissions.
+     * Use it only for reading.
+     */
     public GuardedStore ledger(int shard) {
         return new GuardedStore(new LocalStore(node.ledger(shard)), this);
     }
 
-    /** As {@link Predecessors#reminders}, after an admin has placed or released a hold. It is no read of the caller. */
+    /**
+     * Returns a reminder to repeat an admin's placement or release of a legal hold in the predecessor databases; see
+     * {@link Predecessors#reminders}. The lookup is the server's own read, so it is neither permission-checked nor
+     * logged.
+     */
     public List<String> reminders(String what) {
         ReadPoint local = ReadPoint.NOW.consistency(Consistency.EVENTUAL, 0);
         return Predecessors.reminders(() -> Task.await(new LocalStore(node.ledger(0)).read(local)), what);
     }
 
-    /** The principals, as far as the caller may see and change them. */
+    /** Returns the operations on principals, restricted to the caller's permissions. */
     public GuardedPrincipals principals() {
-        return new GuardedPrincipals(authenticator, node, facts, this);
+        return new GuardedPrincipals(authenticator, node, request, this);
     }
 
     /**
-     * Whether the caller would still be admitted. Unlike {@link #now}, this notices that a session or a token has
-     * expired.
+     * Returns whether the caller's credentials are still valid. Unlike {@link #now}, this also detects an expired
+     * session or token.
      */
     public boolean isAdmitted() throws IOException {
-        return authenticator.reauthenticate(facts, caller()) != null;
+        return authenticator.reauthenticate(request, caller()) != null;
     }
 
-    /** The caller as it was last seen. */
+    /** Returns the caller with the permissions from the last check, which may be stale. */
     public Caller caller() {
         return rights.caller;
     }
 
     /**
-     * The caller as this member knows it now. That covers everything that was read before from the ledger of the
-     * principals.
+     * Returns the caller with the permissions in this member's current state. These are at least as recent as anything
+     * previously read from the ledger that stores the principals.
      *
-     * @throws UnauthorizedException if its credentials have ended
+     * @throws UnauthorizedException if the caller's credentials were revoked, or the authentication settings no longer
+     *     allow them
      */
     public Caller now() throws IOException {
         return rights().caller;
@@ -111,7 +122,7 @@ public final class AccessGuard {
                 known = new Rights(caller, basis, entries);
                 rights = known;
             } else {
-                Caller again = authenticator.reauthenticate(facts, caller);
+                Caller again = authenticator.reauthenticate(request, caller);
                 if (again == null) {
                     throw new UnauthorizedException(
                             "the credentials were revoked, or their principal was removed", caller.id());
@@ -123,19 +134,23 @@ public final class AccessGuard {
     }
 
     /**
-     * Asks the cluster, and completes with the caller as it is at least that current. It is for what another member or
-     * another ledger will do, and for changes that have no conditions.
+     * Waits until this member meets a consistency level, and then completes with the caller's current permissions. Use
+     * this before work that another member or another ledger performs, and before changes that cannot carry conditions
+     * on the permissions.
      */
     public CompletableFuture<Caller> confirm(Consistency consistency, long maxLagMillis) {
         return caller().principal() == null
                 ? Task.now(this::now)
                 : Task.after(
                         Task.start(() -> node.awaitCurrent(consistency, maxLagMillis)),
-                        threads,
+                        executor,
                         () -> Task.now(this::now));
     }
 
-    /** Waits until the cluster has confirmed that the caller is an admin, and returns its id. */
+    /**
+     * Checks with a linearizable read that the caller is an admin, and returns the caller's principal id. Blocks until
+     * the cluster has responded.
+     */
     public String confirmAdmin() throws IOException {
         caller().requireAdmin();
         Caller caller = Task.await(confirm(Consistency.LINEARIZABLE, 0));
@@ -144,46 +159,52 @@ public final class AccessGuard {
     }
 
     /**
-     * Completes with the rights that hold for what was read before, or is written next, in any ledger. One ledger has
-     * its revocations before the values that follow them. With shards, shard 0 must catch up first.
+     * Completes with permissions that are recent enough to authorise a preceding read, or a following write, in any
+     * ledger. A single ledger orders revocations with the data, so no wait is needed. With shards, this member's
+     * replica of shard 0, which stores the principals, must first catch up.
      */
     public CompletableFuture<Caller> current(Consistency consistency, long maxLagMillis) {
         return node.shards() == null ? Task.now(this::now) : confirm(consistency, maxLagMillis);
     }
 
-    /** Runs the work of a request that may block. */
+    /** Returns the executor for the parts of the request that may block. */
     public Executor threads() {
-        return threads;
+        return executor;
     }
 
     /**
-     * Records in the {@link ReadLog} that the caller reads a key. Call it after the check of the right, and before the
-     * answer.
+     * Records in the read audit log ({@link ReadLog}) that the caller reads a key. Call this after the permission check
+     * and before sending the response.
+     *
+     * @param how the kind of read, such as {@code get}
      */
     public void logRead(String how, TableName table, byte[] key) {
-        authenticator.reads().record(facts, caller(), how, table, key, KeyRange.all(), deferredReads);
+        authenticator.reads().record(request, caller(), how, table, key, KeyRange.all(), deferredReads);
     }
 
     /**
-     * The same for a range.
+     * Records in the read audit log ({@link ReadLog}) that the caller reads a key range. Call this after the permission
+     * check and before sending the response.
      *
-     * @param table null if the read may reach any table
+     * @param how the kind of read, such as {@code scan}
+     * @param table the table that is read; null if the read may reach any table
      */
     public void logRead(String how, @Nullable TableName table, KeyRange range) {
-        authenticator.reads().record(facts, caller(), how, table, null, range, deferredReads);
+        authenticator.reads().record(request, caller(), how, table, null, range, deferredReads);
     }
 
     /**
-     * Collects the lines of further reads for {@link ReadLog#enqueue}. Meanwhile only one thread at a time may read.
+     * Redirects the audit lines of subsequent reads to a buffer, which the caller later passes to
+     * {@link ReadLog#enqueue}. While a buffer is set, only one thread at a time may read through this guard.
      *
-     * @param lines null to write each line at once again
+     * @param lines the buffer; null to resume writing each line immediately
      */
     public void deferReads(@Nullable StringBuilder lines) {
         deferredReads = lines;
     }
 
-    /** Records a change in the security log. */
+    /** Records in the security log that the caller has made a change. */
     void done(String what) {
-        authenticator.trail().done(facts, caller().id(), what);
+        authenticator.trail().done(request, caller().id(), what);
     }
 }

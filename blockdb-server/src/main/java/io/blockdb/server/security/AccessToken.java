@@ -18,21 +18,25 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An access token of a provider, whose signature and claims were checked. It may have expired.
+ * An OpenID Connect provider's access token whose signature and claims have been verified. Its expiry has not been
+ * checked.
  *
- * @param subject the account that it was issued for
+ * @param subject the provider's id of the account that the token was issued for
  */
 record AccessToken(String subject, Instant expiresAt) {
-    /** How far the provider's clock may be ahead. */
+    /** The tolerance for a token's not-before time, in case the provider's clock is ahead of this server's. */
     private static final Duration CLOCK_SKEW = Duration.ofMinutes(1);
 
-    /** Few providers mark an access token in its header (RFC 9068). Their ID tokens have none of these claims. */
+    /**
+     * Claims that distinguish an access token from an ID token, which has none of them. They are needed because few
+     * providers mark access tokens in the header as RFC 9068 specifies.
+     */
     private static final List<String> ACCESS_CLAIMS = List.of("scope", "scp", "client_id", "azpacr", "appid", "gty");
 
     /**
-     * Checks a JSON Web Token. Returns null if none of the keys has signed it.
+     * Verifies a JSON Web Token's signature and claims. Returns null if none of the keys verifies the signature.
      *
-     * @throws UnauthorizedException if anything else is wrong with it
+     * @throws UnauthorizedException if the token is invalid for any other reason
      */
     static @Nullable AccessToken verify(String text, JWKSet keys, String issuer, String audience, Instant now) {
         try {
@@ -57,7 +61,10 @@ record AccessToken(String subject, Instant expiresAt) {
         }
     }
 
-    /** The claims of a token that was verified. They are not kept, because a list of groups can be long. */
+    /**
+     * Parses the claims of an already verified token. They are parsed again instead of cached, because a list of groups
+     * can be long.
+     */
     static Map<String, Object> claims(String verified) {
         try {
             return SignedJWT.parse(verified).getPayload().toJSONObject();
@@ -94,9 +101,9 @@ record AccessToken(String subject, Instant expiresAt) {
         };
     }
 
-    private static void require(boolean holds, String otherwise) {
-        if (!holds) {
-            throw new UnauthorizedException("the token " + otherwise);
+    private static void require(boolean condition, String problem) {
+        if (!condition) {
+            throw new UnauthorizedException("the token " + problem);
         }
     }
 }

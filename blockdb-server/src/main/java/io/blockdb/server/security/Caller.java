@@ -14,65 +14,76 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The caller of a request, and the caller's rights.
+ * The identity and permissions of a request's caller.
  *
  * <p>Threading: immutable.
  */
 public final class Caller {
     /**
-     * How a principal was authenticated.
+     * The credential with which a principal authenticated, kept for detecting a later revocation.
      *
-     * @param token as in {@link Principals#basis}
-     * @param password sequence of the password that came with the request, or -1
-     * @param entries how many entries the ledger had before the check
+     * @param token the id of the API token; empty for a password or a login session; null for single sign-on or a
+     *     forwarded request. See {@link Principals#basis}
+     * @param password the sequence of the entry of the password that came with the request; -1 if none did
+     * @param entries the ledger's entry count before the credential was checked
      */
     record AuthenticationBasis(@Nullable String token, long password, long entries) {
         static final AuthenticationBasis NONE = new AuthenticationBasis(null, -1, 0);
     }
 
-    /** Any caller, while authentication is off. May do everything, and has no name to record. */
+    /**
+     * The caller of every request while authentication is disabled. It may do everything, and has no principal to
+     * record as the author.
+     */
     public static final Caller ANYBODY = new Caller(null, List.of(), AuthenticationBasis.NONE, true, true);
 
-    /** An unauthenticated caller, while reads need no authentication. May read the clients' tables and nothing else. */
+    /**
+     * An unauthenticated caller, when the settings allow anonymous reads. It may read all user tables, and nothing
+     * else.
+     */
     static final Caller READER = new Caller(null, List.of(), AuthenticationBasis.NONE, true, false);
 
-    /** An unauthenticated caller who may only use what is open to all. */
+    /** An unauthenticated caller with no permissions, who can use only the public endpoints. */
     public static final Caller NOBODY = new Caller(null, List.of(), AuthenticationBasis.NONE, false, false);
 
     private final @Nullable Principal principal;
     private final List<Principal> groups;
     private final AuthenticationBasis proof;
-    private final boolean reads;
-    private final boolean everything;
+    private final boolean readsAllTables;
+    private final boolean unrestricted;
 
     private Caller(
             @Nullable Principal principal,
             List<Principal> groups,
             AuthenticationBasis proof,
-            boolean reads,
-            boolean everything) {
+            boolean readsAllTables,
+            boolean unrestricted) {
         this.principal = principal;
         this.groups = groups;
         this.proof = proof;
-        this.reads = reads;
-        this.everything = everything;
+        this.readsAllTables = readsAllTables;
+        this.unrestricted = unrestricted;
     }
 
     static Caller of(Principal principal, AuthenticationBasis proof) {
         return of(principal, List.of(), proof);
     }
 
-    /** @param groups those that its token of single sign-on names */
+    /**
+     * Returns a caller who has the grants of a principal and of its groups.
+     *
+     * @param groups the group principals that match the claims of the caller's single sign-on token
+     */
     static Caller of(Principal principal, List<Principal> groups, AuthenticationBasis proof) {
         return new Caller(principal, groups, proof, false, false);
     }
 
-    /** The ids of the groups whose grants the caller has too. */
+    /** Returns the principal ids of the single sign-on groups whose grants the caller inherits. */
     public List<String> groups() {
         return groups.stream().map(Principal::id).toList();
     }
 
-    /** The grants of the principal and of its groups. */
+    /** Returns the grants of the caller's principal and groups, sorted and without duplicates. */
     public List<Grant> grants() {
         return Stream.concat(Stream.ofNullable(principal), groups.stream())
                 .flatMap(each -> each.grants().stream())
@@ -81,76 +92,82 @@ public final class Caller {
                 .toList();
     }
 
-    /** Whether the principal or one of its groups has a right. */
-    private boolean has(Predicate<Principal> right) {
+    /** Returns whether the caller's principal or one of its groups passes a permission test. */
+    private boolean has(Predicate<Principal> permission) {
         return principal != null
-                && (right.test(principal)
-                        || (!groups.isEmpty() && groups.stream().anyMatch(right)));
+                && (permission.test(principal)
+                        || (!groups.isEmpty() && groups.stream().anyMatch(permission)));
     }
 
     AuthenticationBasis proof() {
         return proof;
     }
 
-    /** The principal; null if the caller is not authenticated. */
+    /** Returns the caller's principal; null if the caller is not authenticated. */
     public @Nullable Principal principal() {
         return principal;
     }
 
-    /** The principal's opaque id, recorded as the author of its writes; empty if the caller is not authenticated. */
+    /**
+     * Returns the principal's opaque id, which is recorded as the author of its writes; empty if the caller is not
+     * authenticated.
+     */
     public String id() {
         Principal known = principal;
         return known == null ? "" : known.id();
     }
 
-    /** Whether an author of the ledger is this caller, for itself or for any end user. */
+    /** Returns whether an author string from the ledger names this caller's principal, with or without an end user. */
     public boolean wrote(String author) {
         return Author.parse(author).principal().equals(id());
     }
 
-    /** Whether the caller may read the values of a table. Nobody may read tables with credentials. */
+    /**
+     * Returns whether the caller may read a table's values. Nobody may read a withheld system table, such as the one
+     * with the credentials.
+     */
     public boolean mayRead(TableName table) {
         if (table.isWithheld()) {
             return false;
         }
-        return everything || (reads && !table.isSystem()) || has(each -> each.mayRead(table));
+        return unrestricted || (readsAllTables && !table.isSystem()) || has(each -> each.mayRead(table));
     }
 
-    /** Whether the caller may write to a table. */
+    /** Returns whether the caller may write to a table. Nobody may write to a system table. */
     public boolean mayWrite(TableName table) {
-        return !table.isSystem() && (everything || has(each -> each.mayWrite(table)));
+        return !table.isSystem() && (unrestricted || has(each -> each.mayWrite(table)));
     }
 
-    /** Whether the caller may write to some table. */
+    /** Returns whether the caller may write to at least one table. */
     public boolean mayWriteAny() {
         return isAdmin() || has(each -> each.grants().stream().anyMatch(grant -> grant.role() == Role.WRITER));
     }
 
-    /** Whether the caller may read headers, leaf data and proofs of all tables. */
+    /** Returns whether the caller may read the block headers, leaf data and proofs of all tables. */
     public boolean mayAudit() {
-        return everything || has(Principal::mayAudit);
+        return unrestricted || has(Principal::mayAudit);
     }
 
-    /** The entries whose receipts the caller may get. */
+    /** Returns the caller's permissions for receipts, in a form that can be sent to other members. */
     public ReceiptRights receiptRights() {
         List<Grant> reading =
                 grants().stream().filter(grant -> grant.role() == Role.READER).toList();
         return new ReceiptRights(
                 id(),
                 mayAudit(),
-                reads || reading.contains(Grant.of(Role.READER)),
+                readsAllTables || reading.contains(Grant.of(Role.READER)),
                 reading.stream().map(Grant::table).filter(Objects::nonNull).toList());
     }
 
-    /** Whether the caller may do everything. */
+    /** Returns whether the caller has all permissions, as an admin or because authentication is disabled. */
     public boolean isAdmin() {
-        return everything || has(Principal::isAdmin);
+        return unrestricted || has(Principal::isAdmin);
     }
 
     /**
-     * Fails if the caller may not read the values of a table.
+     * Checks that the caller may read a table's values.
      *
-     * @throws ForbiddenException if the right is missing
+     * @throws ForbiddenException if the permission is missing
      */
     public void requireRead(TableName table) {
         if (table.isWithheld()) {
@@ -163,9 +180,9 @@ public final class Caller {
     }
 
     /**
-     * Fails if the caller may not write to a table.
+     * Checks that the caller may write to a table.
      *
-     * @throws ForbiddenException if the right is missing
+     * @throws ForbiddenException if the permission is missing
      */
     public void requireWrite(TableName table) {
         if (table.isSystem()) {
@@ -175,25 +192,25 @@ public final class Caller {
     }
 
     /**
-     * Fails if the caller may not audit.
+     * Checks that the caller is an auditor or an admin.
      *
-     * @throws ForbiddenException if the right is missing
+     * @throws ForbiddenException if the caller is neither
      */
     public void requireAudit() {
         require(mayAudit(), "read the ledger itself", "auditor or admin");
     }
 
     /**
-     * Fails if the caller may not administrate.
+     * Checks that the caller is an admin.
      *
-     * @throws ForbiddenException if the right is missing
+     * @throws ForbiddenException if the caller is not
      */
     public void requireAdmin() {
         require(isAdmin(), "do this", "admin");
     }
 
-    private void require(boolean may, String what, String role) {
-        if (!may) {
+    private void require(boolean permitted, String what, String role) {
+        if (!permitted) {
             Principal known = principal;
             throw new ForbiddenException((known == null ? "an unauthenticated caller" : "'" + known.name() + "'")
                     + " may not " + what + ": this requires the role " + role);
@@ -202,6 +219,6 @@ public final class Caller {
 
     @Override
     public String toString() {
-        return everything ? "anybody" : principal == null ? "nobody" : id();
+        return unrestricted ? "anybody" : principal == null ? "nobody" : id();
     }
 }

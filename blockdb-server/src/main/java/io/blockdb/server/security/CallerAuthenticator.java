@@ -31,47 +31,58 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authenticates callers by the credentials in the request: an API token, a session token or one of {@link SingleSignOn}
- * ({@code Authorization: Bearer}), or a name and password ({@code Authorization: Basic}). Removing a principal or
+ * Authenticates callers by the credentials in the request: an API token, a session token or a {@link SingleSignOn}
+ * token ({@code Authorization: Bearer}), or a name and password ({@code Authorization: Basic}). Removing a principal or
  * revoking a token takes effect with the next request.
  *
- * <p>Lockouts slow down password guessing. Failed attempts first lock out the principal at the address they came from,
- * then that address for all principals, and finally the principal everywhere. Each lockout is twice as long as the one
- * before. Tokens cannot be guessed, so a valid token is always accepted. Only a few passwords are hashed at the same
- * time, so that hashing does not take all cores.
+ * <p>Lockouts slow down password guessing. Failed attempts first lock out the principal at the client's address, then
+ * that address for all principals, and finally the principal everywhere. Each lockout is twice as long as the one
+ * before. Tokens cannot be guessed, so a valid token is always accepted. Only a few passwords are hashed concurrently,
+ * so that hashing cannot occupy all cores.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class CallerAuthenticator {
-    /** A source is locked out after this many times the failures that lock out one principal there. */
+    /** A client address is locked out for all principals after this multiple of the configured number of failures. */
     private static final int SOURCE_FACTOR = 4;
 
-    /** A principal is locked out everywhere after this many times those failures. */
+    /** A principal is locked out at all addresses after this multiple of the configured number of failures. */
     private static final int PRINCIPAL_FACTOR = 20;
 
     private static final int HASHING_WAIT_SECONDS = 2;
 
-    /** Approximate limit of requests that wait for hashing. Each blocks a thread. */
+    /**
+     * The approximate maximum number of requests that may wait for a password-hashing permit. Each of them blocks a
+     * thread.
+     */
     private static final int HASHING_QUEUE_MAX = 64;
 
-    /** Maximum length of the header: enough for a provider's token that lists many groups. */
+    /**
+     * The maximum length of the {@code Authorization} header, in characters. It fits a single sign-on token that lists
+     * many groups.
+     */
     private static final int HEADER_LENGTH_MAX = 32 << 10;
 
-    private final AccessPolicy own;
+    private final AccessPolicy localPolicy;
     private final Node node;
     private final InstantSource clock;
     private final InstantSource calendar;
     private final VerifiedPasswordCache verified = new VerifiedPasswordCache();
-    private final Semaphore hashing;
+    private final Semaphore hashingPermits;
     private final ReadLog reads;
     private final @Nullable SingleSignOn signOn;
     private final SecurityLog trail = new SecurityLog();
     private volatile Rules rules;
 
     /**
-     * The policy in force, with the sessions and lockouts that follow it.
+     * The authentication policy in effect, with the sessions and lockout counters that were configured from it.
      *
-     * @param majority the policy of the majority that it was made for
+     * @param majority the cluster majority's policy from which {@code policy} was derived
+     * @param policy the stricter of this server's policy and {@code majority}
+     * @param logged the tables whose reads go to the read audit log
+     * @param pairs counts failures by client address and login name
+     * @param sources counts failures by client address
+     * @param names counts failures by login name
      */
     private record Rules(
             AccessPolicy majority,
@@ -85,32 +96,32 @@ public final class CallerAuthenticator {
             int failures = policy.number(AuthSettings.LOCKOUT_FAILURES);
             Duration first = policy.time(AuthSettings.LOCKOUT_TIME);
             Duration longest = policy.time(AuthSettings.LOCKOUT_TIME_MAX);
-            Duration fading = longest.dividedBy(failures);
+            Duration decayInterval = longest.dividedBy(failures);
             return new Rules(
                     majority,
                     policy,
                     policy.loggedTables(),
                     new LoginSessions(policy.time(AuthSettings.SESSION_DURATION)),
                     new Lockout(failures, first, longest),
-                    new Lockout(SOURCE_FACTOR * failures, first, longest, fading),
-                    new Lockout(PRINCIPAL_FACTOR * failures, first, longest, fading));
+                    new Lockout(SOURCE_FACTOR * failures, first, longest, decayInterval),
+                    new Lockout(PRINCIPAL_FACTOR * failures, first, longest, decayInterval));
         }
     }
 
     /**
-     * Creates a gate.
+     * Creates an authenticator.
      *
-     * @param node the node whose principals are admitted
-     * @param clock measures sessions and lockouts; must never jump
-     * @param calendar the current time, which decides whether tokens have expired
+     * @param node the node that stores the principals
+     * @param clock a monotonic clock for sessions and lockouts; must never jump
+     * @param calendar the wall clock, which determines whether tokens have expired
      */
     public CallerAuthenticator(SettingValues config, Node node, InstantSource clock, InstantSource calendar) {
         this.node = node;
         this.clock = clock;
         this.calendar = calendar;
-        this.own = AccessPolicy.of(config);
-        this.rules = Rules.of(own, own);
-        this.hashing = new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
+        this.localPolicy = AccessPolicy.of(config);
+        this.rules = Rules.of(localPolicy, localPolicy);
+        this.hashingPermits = new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
         this.reads = new ReadLog(
                 () -> rules().logged(), config.get(AuthSettings.AUDIT_FILE).isPresent());
         this.signOn = config.get(OidcSettings.ISSUER)
@@ -118,14 +129,17 @@ public final class CallerAuthenticator {
                 .orElse(null);
     }
 
-    /** This server's settings, or the stricter ones of the majority. If they change, the sessions end. */
+    /**
+     * Returns the rules in effect: this server's settings, or the cluster majority's where those are stricter. A change
+     * of the effective policy ends all login sessions.
+     */
     private Rules rules() {
         Rules known = rules;
-        return known.majority().equals(node.majorityPolicy()) ? known : follow(node.majorityPolicy());
+        return known.majority().equals(node.majorityPolicy()) ? known : adoptMajorityPolicy(node.majorityPolicy());
     }
 
-    private synchronized Rules follow(AccessPolicy majority) {
-        AccessPolicy policy = own.atLeast(majority);
+    private synchronized Rules adoptMajorityPolicy(AccessPolicy majority) {
+        AccessPolicy policy = localPolicy.atLeast(majority);
         Rules was = rules;
         rules = policy.equals(was.policy())
                 ? new Rules(majority, policy, was.logged(), was.sessions(), was.pairs(), was.sources(), was.names())
@@ -137,7 +151,10 @@ public final class CallerAuthenticator {
         return rules().policy();
     }
 
-    /** Whether the policy still allows the way in which a caller was admitted. */
+    /**
+     * Returns whether the current policy still allows the way in which a caller was admitted, such as anonymously or by
+     * password.
+     */
     boolean allows(Caller caller) {
         if (caller == Caller.ANYBODY) {
             return !enabled();
@@ -148,7 +165,7 @@ public final class CallerAuthenticator {
         return !"".equals(caller.proof().token()) || acceptsPasswords();
     }
 
-    /** Starts the duties of single sign-on and of the log of reads, as far as these are switched on. */
+    /** Starts the background tasks of single sign-on and of the read audit log, if those features are configured. */
     public void start(Duties duties) {
         reads.start(duties);
         if (signOn != null) {
@@ -156,23 +173,31 @@ public final class CallerAuthenticator {
         }
     }
 
-    /** The provider of single sign-on; null if there is none, or if it has not answered yet. */
+    /**
+     * Returns the single sign-on provider's metadata; null if no provider is configured, or if it has not responded
+     * yet.
+     */
     public @Nullable OidcProvider provider() {
         return signOn == null ? null : signOn.provider();
     }
 
-    /** Whether a secret has the form of an API token or of the provider's tokens. */
+    /**
+     * Returns whether a secret has the syntax of an API token or, if single sign-on is configured, of a JSON Web Token.
+     */
     public boolean isToken(String secret) {
         return TokenText.parse(secret) != null || (signOn != null && SingleSignOn.isToken(secret));
     }
 
-    /** Whether {@link #admit} may take a while: to hash a password, or to add the principal of a first login. */
+    /**
+     * Returns whether {@link #admit} may block for an {@code Authorization} header: to hash a password, or to create
+     * the principal of a first single sign-on login.
+     */
     public boolean isSlow(@Nullable String authorization) {
         if (authorization == null || !authorization.startsWith("Bearer ")) {
             return authorization != null;
         }
-        String shown = authorization.substring(7).strip();
-        return signOn != null && SingleSignOn.isToken(shown) && !signOn.knows(shown);
+        String credentialText = authorization.substring(7).strip();
+        return signOn != null && SingleSignOn.isToken(credentialText) && !signOn.knows(credentialText);
     }
 
     /**
@@ -182,24 +207,24 @@ public final class CallerAuthenticator {
      * @param expiresAt when the session ends, in microseconds since the Unix epoch
      */
     public record Login(Principal principal, String token, long expiresAt) {
-        /** Leaves out the token. */
+        /** Returns a description without the token, so that it is safe to log. */
         @Override
         public String toString() {
             return "login of " + principal.id();
         }
     }
 
-    /** Whether callers must authenticate. */
+    /** Returns whether authentication is enabled. */
     public boolean enabled() {
         return policy().isOn(AuthSettings.ENABLED);
     }
 
-    /** Whether callers may authenticate with a password. */
+    /** Returns whether callers may authenticate with a password. */
     public boolean acceptsPasswords() {
         return policy().isOn(AuthSettings.PASSWORDS);
     }
 
-    /** PBKDF2 iterations for new passwords. */
+    /** Returns the number of PBKDF2 iterations for new passwords. */
     public int passwordRounds() {
         return policy().number(AuthSettings.PASSWORD_ROUNDS);
     }
@@ -208,7 +233,7 @@ public final class CallerAuthenticator {
         return reads;
     }
 
-    /** The security log. */
+    /** Returns the security log, which records logins, denied requests and administrative changes. */
     public SecurityLog trail() {
         return trail;
     }
@@ -218,14 +243,14 @@ public final class CallerAuthenticator {
      *
      * @param reading whether the request only reads, which the settings may allow without authentication
      * @throws UnauthorizedException if the credentials are missing or wrong
-     * @throws LockedOutException if the attempt was not checked
+     * @throws LockedOutException if a lockout or overload prevented checking the credentials
      * @throws IOException if the principals cannot be read
      */
-    public Caller admit(RequestMetadata facts, boolean reading) throws IOException {
+    public Caller admit(RequestMetadata request, boolean reading) throws IOException {
         if (!enabled()) {
             return Caller.ANYBODY;
         }
-        String header = facts.authorization();
+        String header = request.authorization();
         if (header == null) {
             if (reading && !policy().isOn(AuthSettings.REQUIRE_AUTH_FOR_READS)) {
                 return Caller.READER;
@@ -235,17 +260,18 @@ public final class CallerAuthenticator {
                             + " password (Authorization: Basic …); POST /api/v1/auth/login returns a token for a name"
                             + " and password");
         }
-        return admit(facts, header);
+        return admit(request, header);
     }
 
     /**
-     * The caller of a request that another member of the cluster has admitted and passed on.
+     * Resolves the caller of a request that another cluster member has authenticated and forwarded. An unknown or
+     * removed principal becomes {@link Caller#NOBODY}.
      *
-     * @param principal id of the principal; empty if authentication is off there
-     * @param groups as {@link Caller#groups}
-     * @param threads goes on if this member must first catch up, as after a first login
+     * @param principal the principal's id; empty if authentication is disabled on the forwarding member
+     * @param groups the principal ids of the caller's single sign-on groups
+     * @param executor continues the lookup if this member must first catch up, as it may after a first login
      */
-    public CompletableFuture<Caller> forwardedCaller(String principal, List<String> groups, Executor threads)
+    public CompletableFuture<Caller> forwardedCaller(String principal, List<String> groups, Executor executor)
             throws IOException {
         if (principal.isEmpty()) {
             return CompletableFuture.completedFuture(enabled() ? Caller.NOBODY : Caller.ANYBODY);
@@ -254,7 +280,7 @@ public final class CallerAuthenticator {
                 node.principals().find(principal) == null || find(groups).size() < groups.size()
                         ? node.awaitCurrent(Consistency.LINEARIZABLE, 0)
                         : CompletableFuture.completedFuture(true);
-        return Task.after(current, threads, () -> {
+        return Task.after(current, executor, () -> {
             Caller.AuthenticationBasis proof = new Caller.AuthenticationBasis(null, -1, entries());
             Principal known = node.principals().find(principal);
             return CompletableFuture.completedFuture(
@@ -262,7 +288,10 @@ public final class CallerAuthenticator {
         });
     }
 
-    /** The principals with some ids, as far as this member knows them. A removed one has no grants. */
+    /**
+     * Returns the principals with the given ids, omitting those that this member does not have yet. A removed principal
+     * is included, but has no grants.
+     */
     private List<Principal> find(List<String> ids) throws IOException {
         List<Principal> found = new ArrayList<>();
         for (String id : ids) {
@@ -276,24 +305,24 @@ public final class CallerAuthenticator {
     }
 
     /**
-     * The way to the data for a caller that was admitted.
+     * Creates the guard through which an authenticated caller accesses the database.
      *
-     * @param threads runs what follows a wait for the cluster
+     * @param executor continues an operation after it has waited for the cluster
      */
-    public AccessGuard guard(RequestMetadata facts, Caller caller, Executor threads) {
-        return new AccessGuard(this, node, facts, caller, threads);
+    public AccessGuard guard(RequestMetadata request, Caller caller, Executor executor) {
+        return new AccessGuard(this, node, request, caller, executor);
     }
 
     /**
-     * Authenticates the caller of a long-running request again. Returns null if the request would not be admitted now.
-     * This does not count as a login attempt. If the request has a password, it is not hashed again: the check is only
-     * that the principal still has the same password.
+     * Authenticates the caller of a long-running request again, and returns it with its current permissions; null if
+     * the request would now be rejected. This does not count as a login attempt. A password in the request is not
+     * hashed again: the check is only that the principal's password is unchanged.
      *
      * @throws IOException if the principals cannot be read
      */
-    public @Nullable Caller reauthenticate(RequestMetadata facts, Caller caller) throws IOException {
+    public @Nullable Caller reauthenticate(RequestMetadata request, Caller caller) throws IOException {
         Principal known = caller.principal();
-        String header = facts.authorization();
+        String header = request.authorization();
         if (!allows(caller)) {
             return null;
         }
@@ -312,10 +341,13 @@ public final class CallerAuthenticator {
                 : null;
     }
 
-    /** When the token of a caller expires, in milliseconds since the Unix epoch; {@code Long.MAX_VALUE} if never. */
-    public long tokenEndMillis(Caller caller, String shown) throws IOException {
+    /**
+     * Returns when a caller's API or single sign-on token expires, in milliseconds since the Unix epoch. Returns
+     * {@code Long.MAX_VALUE} if it never expires, or the caller used another kind of credential.
+     */
+    public long tokenEndMillis(Caller caller, String credentialText) throws IOException {
         if (signOn != null && caller.proof().token() == null) {
-            return signOn.authenticate(shown, node.principals(), null)
+            return signOn.authenticate(credentialText, node.principals(), null)
                     .expiresAt()
                     .toEpochMilli();
         }
@@ -324,55 +356,57 @@ public final class CallerAuthenticator {
         return token == null || token.expiresAt() == 0 ? Long.MAX_VALUE : token.expiresAt() / 1_000;
     }
 
-    private Caller admit(RequestMetadata facts, String header) throws IOException {
+    private Caller admit(RequestMetadata request, String header) throws IOException {
         int space = header.indexOf(' ');
         String scheme = space < 0 ? "" : header.substring(0, space).toLowerCase(Locale.ROOT);
-        String shown = header.substring(space + 1).strip();
+        String credentialText = header.substring(space + 1).strip();
         if (header.length() > HEADER_LENGTH_MAX || !(scheme.equals("bearer") || scheme.equals("basic"))) {
             throw new UnauthorizedException(
                     "the Authorization header is not valid: expected 'Bearer TOKEN' or 'Basic …'");
         }
         long entries = entries();
         if (scheme.equals("basic")) {
-            String[] nameAndPassword = basic(shown);
-            Principals.Proven proven = byPassword(facts, nameAndPassword[0], nameAndPassword[1]);
+            String[] nameAndPassword = basic(credentialText);
+            Principals.Proven proven = byPassword(request, nameAndPassword[0], nameAndPassword[1]);
             return Caller.of(proven.principal(), new Caller.AuthenticationBasis("", proven.credential(), entries));
         }
-        if (signOn != null && SingleSignOn.isToken(shown)) {
+        if (signOn != null && SingleSignOn.isToken(credentialText)) {
             SingleSignOn.Accepted accepted = signOn.authenticate(
-                    shown, node.principals(), added -> trail.done(facts, added.id(), "logged in for the first time"));
+                    credentialText,
+                    node.principals(),
+                    added -> trail.done(request, added.id(), "logged in for the first time"));
             return Caller.of(
                     accepted.principal(), accepted.groups(), new Caller.AuthenticationBasis(null, -1, entries));
         }
-        Principal principal = byToken(shown);
+        Principal principal = byToken(credentialText);
         if (principal == null) {
             Instant now = clock.instant();
-            checkNotLocked(rules().sources(), ClientAddressGroups.of(facts.source()), now);
-            // A token that was valid once is not a guess. A program that still uses an expired one must not lock out a
-            // user who logs in again.
-            if (!LoginSessions.isToken(shown) && TokenText.parse(shown) == null) {
-                rules().sources().failed(ClientAddressGroups.of(facts.source()), now);
+            checkNotLocked(rules().sources(), ClientAddressGroups.of(request.source()), now);
+            // A well-formed token is probably expired rather than guessed, so it counts as no failure. Otherwise a
+            // program that still uses one could lock out a user who logs in again from the same address.
+            if (!LoginSessions.isToken(credentialText) && TokenText.parse(credentialText) == null) {
+                rules().sources().failed(ClientAddressGroups.of(request.source()), now);
             }
             throw new UnauthorizedException("the token is unknown, expired or revoked");
         }
-        TokenText token = LoginSessions.isToken(shown) ? null : TokenText.parse(shown);
+        TokenText token = LoginSessions.isToken(credentialText) ? null : TokenText.parse(credentialText);
         return Caller.of(principal, new Caller.AuthenticationBasis(token == null ? "" : token.id(), -1, entries));
     }
 
-    private @Nullable Principal byToken(String shown) throws IOException {
+    private @Nullable Principal byToken(String credentialText) throws IOException {
         Principals principals = node.principals();
-        if (LoginSessions.isToken(shown)) {
-            LoginSessions.Session session = rules().sessions().find(shown, clock.instant());
+        if (LoginSessions.isToken(credentialText)) {
+            LoginSessions.Session session = rules().sessions().find(credentialText, clock.instant());
             return session == null ? null : principalIfUnchanged(principals, session.principal(), session.credential());
         }
-        if (signOn != null && SingleSignOn.isToken(shown)) {
+        if (signOn != null && SingleSignOn.isToken(credentialText)) {
             try {
-                return signOn.authenticate(shown, principals, null).principal();
+                return signOn.authenticate(credentialText, principals, null).principal();
             } catch (UnauthorizedException e) {
                 return null;
             }
         }
-        TokenText text = TokenText.parse(shown);
+        TokenText text = TokenText.parse(credentialText);
         Principals.Proven proven = text == null ? null : principals.byToken(text, micros(calendar.instant()));
         return proven == null ? null : proven.principal();
     }
@@ -381,9 +415,9 @@ public final class CallerAuthenticator {
         return ChronoUnit.MICROS.between(Instant.EPOCH, instant);
     }
 
-    private static String[] basic(String shown) {
+    private static String[] basic(String credentialText) {
         try {
-            String text = Utf8.decode(Base64.getDecoder().decode(shown));
+            String text = Utf8.decode(Base64.getDecoder().decode(credentialText));
             if (text != null && text.contains(":")) {
                 return text.split(":", 2);
             }
@@ -396,16 +430,16 @@ public final class CallerAuthenticator {
     private static final String BASIC_FORM = "the text after 'Basic' is not the base64 of NAME:PASSWORD in UTF-8";
 
     /**
-     * Checks a name and password, and starts a session.
+     * Checks a name and password, and starts a login session.
      *
      * @throws UnauthorizedException if the name or the password is wrong
-     * @throws LockedOutException if the attempt was not checked
+     * @throws LockedOutException if a lockout or overload prevented checking the password
      */
-    public Login login(RequestMetadata facts, String name, String password) throws IOException {
-        Principals.Proven proven = byPassword(facts, name, password);
+    public Login login(RequestMetadata request, String name, String password) throws IOException {
+        Principals.Proven proven = byPassword(request, name, password);
         LoginSessions.NewSession opened =
                 rules().sessions().open(proven.principal().id(), proven.credential(), clock.instant());
-        trail.done(facts, proven.principal().id(), "logged in");
+        trail.done(request, proven.principal().id(), "logged in");
         return new Login(
                 proven.principal(),
                 opened.token(),
@@ -415,43 +449,43 @@ public final class CallerAuthenticator {
     /**
      * Checks the password of a principal that is already authenticated.
      *
-     * @throws UnauthorizedException if it is wrong
-     * @throws LockedOutException if the attempt was not checked
+     * @throws UnauthorizedException if the password is wrong
+     * @throws LockedOutException if a lockout or overload prevented checking the password
      */
-    public void prove(RequestMetadata facts, Principal principal, String password) throws IOException {
-        Principals.Proven proven = byPassword(facts, principal.name(), password);
+    public void prove(RequestMetadata request, Principal principal, String password) throws IOException {
+        Principals.Proven proven = byPassword(request, principal.name(), password);
         if (!proven.principal().id().equals(principal.id())) {
             throw new UnauthorizedException("the name or password is wrong", principal.id());
         }
     }
 
-    /** Ends the session whose token is in the request. Returns whether there was one. */
-    public boolean logout(RequestMetadata facts) {
-        String header = facts.authorization();
+    /** Ends the login session whose token is in the request, and returns whether that session existed. */
+    public boolean logout(RequestMetadata request) {
+        String header = request.authorization();
         if (header == null || !header.regionMatches(true, 0, "Bearer ", 0, 7)) {
             return false;
         }
         return rules().sessions().end(header.substring(7).strip());
     }
 
-    private Principals.Proven byPassword(RequestMetadata facts, String name, String password) throws IOException {
+    private Principals.Proven byPassword(RequestMetadata request, String name, String password) throws IOException {
         if (!acceptsPasswords()) {
             throw new UnauthorizedException("this server accepts no passwords: use single sign-on or an API token");
         }
-        String source = ClientAddressGroups.of(facts.source());
+        String source = ClientAddressGroups.of(request.source());
         checkNotLocked(name, source);
-        Principals.Proven known = remembered(name, password);
+        Principals.Proven known = cachedVerification(name, password);
         if (known != null) {
             succeeded(name, source);
             return known;
         }
-        if (hashing.getQueueLength() >= HASHING_QUEUE_MAX || !acquire()) {
+        if (hashingPermits.getQueueLength() >= HASHING_QUEUE_MAX || !acquireHashingPermit()) {
             throw new LockedOutException("too many passwords are being checked: try again", 1);
         }
         try {
-            // Meanwhile, other requests may have checked the same password, or caused a lockout.
+            // While this request waited for a permit, others may have verified the same password, or caused a lockout.
             checkNotLocked(name, source);
-            known = remembered(name, password);
+            known = cachedVerification(name, password);
             if (known != null) {
                 return known;
             }
@@ -460,7 +494,7 @@ public final class CallerAuthenticator {
             if (proven == null) {
                 rules().pairs().failed(pair(name, source), now);
                 rules().sources().failed(source, now);
-                rules().names().failed(limited(name), now);
+                rules().names().failed(truncated(name), now);
                 Principal claimed = node.principals().named(name);
                 throw new UnauthorizedException("the name or password is wrong", claimed == null ? "" : claimed.id());
             }
@@ -468,22 +502,25 @@ public final class CallerAuthenticator {
             verified.add(name, password, proven, now);
             return proven;
         } finally {
-            hashing.release();
+            hashingPermits.release();
         }
     }
 
     /**
-     * After a successful login, forgets the earlier failures of this name from this source, and takes them off the
-     * source's count. Other names keep their failures, so that an attacker gains nothing by logging in with an account
-     * of his own. The name's count over all sources also stays, because somebody else may be guessing.
+     * After a successful login, clears the failures of this name from this address, and subtracts them from the
+     * address's count. Failures of other names remain, so that attackers gain nothing by logging in to their own
+     * accounts. The name's count over all addresses also remains, because someone else may be guessing.
      */
     private void succeeded(String name, String source) {
         Instant now = clock.instant();
         rules().sources().reduceFailures(source, rules().pairs().succeeded(pair(name, source), now), now);
     }
 
-    /** The result of an earlier check of the same password, if it is still valid. */
-    private Principals.@Nullable Proven remembered(String name, String password) throws IOException {
+    /**
+     * Returns the cached result of verifying the same name and password; null if there is none, or if the principal has
+     * since been removed or changed its password.
+     */
+    private Principals.@Nullable Proven cachedVerification(String name, String password) throws IOException {
         Principals.Proven known = verified.find(name, password, clock.instant());
         if (known == null) {
             return null;
@@ -494,7 +531,8 @@ public final class CallerAuthenticator {
     }
 
     /**
-     * The current state of a principal; null if it was removed or has another password than the one that was checked.
+     * Returns a principal's current state; null if it was removed, or its password is no longer the one stored at the
+     * sequence {@code credential}.
      */
     private static @Nullable Principal principalIfUnchanged(Principals principals, String id, long credential)
             throws IOException {
@@ -504,9 +542,9 @@ public final class CallerAuthenticator {
                 : null;
     }
 
-    private boolean acquire() {
+    private boolean acquireHashingPermit() {
         try {
-            return hashing.tryAcquire(HASHING_WAIT_SECONDS, TimeUnit.SECONDS);
+            return hashingPermits.tryAcquire(HASHING_WAIT_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;
@@ -517,7 +555,7 @@ public final class CallerAuthenticator {
         Instant now = clock.instant();
         checkNotLocked(rules().pairs(), pair(name, source), now);
         checkNotLocked(rules().sources(), source, now);
-        checkNotLocked(rules().names(), limited(name), now);
+        checkNotLocked(rules().names(), truncated(name), now);
     }
 
     private static void checkNotLocked(Lockout lockout, String name, Instant now) {
@@ -529,15 +567,17 @@ public final class CallerAuthenticator {
     }
 
     private static String pair(String name, String source) {
-        return source + " " + limited(name);
+        return source + " " + truncated(name);
     }
 
-    /** Shortens a name to the maximum length that principals can have, to limit memory. */
-    private static String limited(String name) {
+    /**
+     * Truncates a login name to the maximum length of a principal's name, to bound the memory of the lockout counters.
+     */
+    private static String truncated(String name) {
         return name.length() > Principal.NAME_LENGTH_MAX ? name.substring(0, Principal.NAME_LENGTH_MAX) : name;
     }
 
-    /** The time by which tokens expire. */
+    /** Returns the wall clock against which token expiry is checked. */
     public InstantSource calendar() {
         return calendar;
     }

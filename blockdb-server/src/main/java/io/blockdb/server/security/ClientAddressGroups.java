@@ -2,17 +2,17 @@ package io.blockdb.server.security;
 
 import java.util.Arrays;
 
-/** Groups client addresses for counting. */
+/** Maps client IP addresses to the groups by which per-client limits, such as login failures, are counted. */
 public final class ClientAddressGroups {
     private static final int NETWORK_GROUPS = 4;
 
     private ClientAddressGroups() {}
 
     /**
-     * The group of an address: the address itself, or for IPv6 its first 64 bits, because a single machine usually gets
-     * that whole range.
+     * Returns the group of an IP address: an IPv4 address itself, or the /64 prefix of an IPv6 address, because a
+     * single machine usually gets that whole range.
      *
-     * @param address the address as the JVM writes it, with IPv6 groups not abbreviated
+     * @param address the address as the JVM formats it, without {@code ::} abbreviation
      */
     public static String of(String address) {
         if (address.indexOf(':') < 0) {

@@ -7,18 +7,21 @@ import java.security.GeneralSecurityException;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/** Digests of secrets, so that a secret can be recognized without being stored. */
+/** Hashes secrets, so that they can be recognised without being stored. */
 final class Digests {
     private static final String HMAC = "HmacSHA256";
 
     private Digests() {}
 
-    /** The digest of a secret that cannot be guessed. */
+    /** Returns the SHA-256 of a secret. Use this only for high-entropy secrets, such as tokens. */
     static Hash sha256(String secret) {
         return Hash.of(Sha256.create().digest(secret.getBytes(StandardCharsets.UTF_8)));
     }
 
-    /** The digest of a secret that might be guessed, protected by a key. */
+    /**
+     * Returns the HMAC-SHA-256 of a guessable secret, such as a password. Without the key, guesses cannot be tested
+     * against the result.
+     */
     static Hash keyed(byte[] key, String secret) {
         try {
             Mac mac = Mac.getInstance(HMAC);

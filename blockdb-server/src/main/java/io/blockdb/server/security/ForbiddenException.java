@@ -2,12 +2,14 @@ package io.blockdb.server.security;
 
 import io.blockdb.service.ErrorCode;
 
-/** The caller lacks a right. */
+/** Thrown if the caller lacks a required permission. */
 public final class ForbiddenException extends RuntimeException implements ErrorCode.Source {
     private static final long serialVersionUID = 1L;
 
     /**
-     * @param message what the caller may not do, and which right it requires
+     * Creates an exception without a stack trace.
+     *
+     * @param message says what the caller may not do, and which role that requires
      */
     public ForbiddenException(String message) {
         super(message, null, false, false);

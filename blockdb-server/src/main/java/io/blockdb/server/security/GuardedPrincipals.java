@@ -17,32 +17,37 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The principals as one caller may see and change them. Each change is recorded in the security log.
+ * The operations on principals and API tokens, restricted to one caller's permissions. Listing requires the auditor
+ * role, and changes require the admin role, except for setting one's own password. Each change is recorded in the
+ * security log.
  *
- * <p>Threading: any thread. Calls block.
+ * <p>Threading: thread-safe. Calls block.
  */
 public final class GuardedPrincipals {
     private final CallerAuthenticator authenticator;
     private final Node node;
-    private final RequestMetadata facts;
+    private final RequestMetadata request;
     private final AccessGuard guard;
 
     /**
-     * A change of a principal.
+     * The result of changing or removing a principal.
      *
-     * @param commit its entry
-     * @param after the principal as it is now
+     * @param commit the commit of the change
+     * @param after the principal's state after the change
      */
     public record ChangeResult(Commit commit, @Nullable Principal after) {}
 
-    GuardedPrincipals(CallerAuthenticator authenticator, Node node, RequestMetadata facts, AccessGuard guard) {
+    GuardedPrincipals(CallerAuthenticator authenticator, Node node, RequestMetadata request, AccessGuard guard) {
         this.authenticator = authenticator;
         this.node = node;
-        this.facts = facts;
+        this.request = request;
         this.guard = guard;
     }
 
-    /** As {@link Principals#accounts}. Only an admin who has logged in sees the subjects. */
+    /**
+     * Returns all principals, as {@link Principals#accounts} does. Their single sign-on identities are included only
+     * for an authenticated admin.
+     */
     public List<Account> list() throws IOException {
         List<Account> all = node.principals().accounts();
         Caller caller = guard.now();
@@ -54,14 +59,18 @@ public final class GuardedPrincipals {
                         .toList();
     }
 
-    /** As {@link Principals#tokens}. */
+    /** Returns the API tokens of all principals, including revoked ones. */
     public List<ApiToken> tokens() throws IOException {
         List<ApiToken> all = node.principals().tokens();
         guard.now().requireAudit();
         return all;
     }
 
-    /** Adds a principal, with a password unless that is null. */
+    /**
+     * Adds a principal.
+     *
+     * @param password the principal's password; null for none
+     */
     public Principal add(String name, List<Grant> grants, @Nullable String password) throws IOException {
         String author = guard.confirmAdmin();
         Principal added = password == null
@@ -71,28 +80,28 @@ public final class GuardedPrincipals {
         return added;
     }
 
-    /** As {@link Principals#addSignOn}. */
+    /** Adds a principal that logs in through single sign-on. */
     public Principal addSignOn(Identity identity, List<Grant> grants) throws IOException {
         Principal added = node.principals().addSignOn(identity, grants, guard.confirmAdmin());
         guard.done("added principal " + added.id() + " " + added.grants() + " for single sign-on");
         return added;
     }
 
-    /** As {@link Principals#addGroup}. */
+    /** Adds a principal that represents a single sign-on group, whose members receive its grants. */
     public Principal addGroup(String name, Group group, List<Grant> grants) throws IOException {
         Principal added = node.principals().addGroup(name, group, grants, guard.confirmAdmin());
         guard.done("added principal " + added.id() + " " + added.grants() + " for a group");
         return added;
     }
 
-    /** As {@link Principals#changeGrants}. */
+    /** Adds the grants in {@code granted} to a principal, and then removes those in {@code revoked}. */
     public ChangeResult changeGrants(String id, List<Grant> granted, List<Grant> revoked) throws IOException {
         Commit commit = node.principals().changeGrants(id, granted, revoked, guard.confirmAdmin());
         guard.done((granted.isEmpty() ? "revoked " + revoked + " from " : "granted " + granted + " to ") + id);
         return new ChangeResult(commit, node.principals().find(id));
     }
 
-    /** As {@link Principals#remove}. */
+    /** Removes a principal permanently, and erases its credentials. */
     public ChangeResult remove(String id) throws IOException {
         Commit commit = node.principals().remove(id, guard.confirmAdmin());
         guard.done("removed principal " + id);
@@ -100,9 +109,10 @@ public final class GuardedPrincipals {
     }
 
     /**
-     * An admin can set any password. Others can set their own.
+     * Sets a principal's password. An admin may set any password. Other callers may set only their own, and must supply
+     * the current one.
      *
-     * @param current gives the present password, which only those others need
+     * @param current supplies the current password; called only if the caller is not an admin
      */
     public Commit setPassword(String id, String password, Supplier<String> current) throws IOException {
         Caller caller = Task.await(guard.confirm(Consistency.LINEARIZABLE, 0));
@@ -110,7 +120,7 @@ public final class GuardedPrincipals {
         if (own == null || !own.id().equals(id)) {
             caller.requireAdmin();
         } else if (!caller.isAdmin()) {
-            authenticator.prove(facts, own, current.get());
+            authenticator.prove(request, own, current.get());
         }
         Commit commit =
                 node.principals().setPassword(id, password.toCharArray(), authenticator.passwordRounds(), caller.id());
@@ -118,7 +128,10 @@ public final class GuardedPrincipals {
         return commit;
     }
 
-    /** As {@link Principals#createToken}, for the principal with a name or an id. Null if there is none. */
+    /**
+     * Creates an API token for the principal with a name or id. Returns null if {@code principal} is neither a known
+     * name nor a well-formed id. See {@link Principals#createToken}.
+     */
     public Principals.@Nullable Issued createToken(String principal, String label, long expiresAt) throws IOException {
         String author = guard.confirmAdmin();
         Principal named = Principals.only(node.principals().list(), principal);
@@ -131,7 +144,7 @@ public final class GuardedPrincipals {
         return issued;
     }
 
-    /** As {@link Principals#revokeToken}. Null if no token has this id. */
+    /** Revokes an API token permanently. Returns null if no token has this id. */
     public @Nullable Commit revokeToken(String id) throws IOException {
         String author = guard.confirmAdmin();
         for (ApiToken token : node.principals().tokens()) {

@@ -30,9 +30,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A moment as one caller may see it.
+ * A {@link StoreSnapshot} that checks each read against a caller's permissions, and records it in the read audit log.
  *
- * @param caller with the rights that held when the moment was fixed
+ * @param moment the unrestricted snapshot
+ * @param caller the caller, with the permissions that it had when the snapshot was opened
  */
 record GuardedSnapshot(StoreSnapshot moment, Caller caller, AccessGuard guard) implements StoreSnapshot {
     private static final TableName HOLDS = TableName.of("_holds");
@@ -41,7 +42,7 @@ record GuardedSnapshot(StoreSnapshot moment, Caller caller, AccessGuard guard) i
         return caller.mayAudit() || caller.wrote(author);
     }
 
-    /** An entry without the name of its author, unless the caller may see it. */
+    /** Returns an entry with its author's name removed, unless the caller is an auditor or is that author. */
     static Entry shown(Entry entry, Caller caller) {
         Entry.Author author = entry.author();
         return author == null || mayName(caller, author.id())
@@ -50,18 +51,19 @@ record GuardedSnapshot(StoreSnapshot moment, Caller caller, AccessGuard guard) i
     }
 
     /**
-     * Entries for a caller.
+     * Wraps a cursor so that it hides the authors' names that the caller may not see.
      *
-     * @param allowed called after each step. It fails if the caller may not see what was read
+     * @param permissionCheck called after each advance. It returns the current caller, or throws if the caller may not
+     *     see what was read
      */
-    static ScanCursor shown(ScanCursor entries, Task<Caller> allowed) {
+    static ScanCursor shown(ScanCursor entries, Task<Caller> permissionCheck) {
         return new ScanCursor() {
             private Caller caller = Caller.NOBODY;
 
             @Override
             public boolean next() throws IOException {
                 boolean more = entries.next();
-                caller = allowed.run();
+                caller = permissionCheck.run();
                 return more;
             }
 
@@ -119,10 +121,10 @@ record GuardedSnapshot(StoreSnapshot moment, Caller caller, AccessGuard guard) i
     }
 
     @Override
-    public SearchResultPage find(Query query, EntryDetail detail, Runnable goingOn) throws IOException {
+    public SearchResultPage find(Query query, EntryDetail detail, Runnable cancellationCheck) throws IOException {
         caller.requireRead(query.table());
         guard.logRead("find", query.table(), KeyRange.all());
-        SearchResultPage found = moment.find(query, detail, goingOn);
+        SearchResultPage found = moment.find(query, detail, cancellationCheck);
         List<SearchResultPage.Hit> hits = found.hits().stream()
                 .map(hit -> new SearchResultPage.Hit(
                         hit.key(),
@@ -153,7 +155,10 @@ record GuardedSnapshot(StoreSnapshot moment, Caller caller, AccessGuard guard) i
                 page.revisions().stream().map(entry -> shown(entry, caller)).toList(), page.next());
     }
 
-    /** A writer sees the rules of its tables, but not their sizes. */
+    /**
+     * Returns the tables that the caller may audit, read or write. A caller who may only write a table sees its
+     * settings, but not its size.
+     */
     @Override
     public List<Table> tables(boolean sizes) throws IOException {
         List<Table> shown = new ArrayList<>();
@@ -181,9 +186,13 @@ record GuardedSnapshot(StoreSnapshot moment, Caller caller, AccessGuard guard) i
         return moment.holds();
     }
 
-    /** An auditor sees keys, authors and times in the blocks too, but learns nothing of a value. */
+    /**
+     * Returns one page of a diff. An auditor without read permission for the table gets keys, authors and times, which
+     * the blocks show anyway, but no values, and cannot filter or aggregate by them.
+     */
     @Override
-    public DiffResult diff(@Nullable ReadPoint from, DiffQuery query, Predicate<String> named) throws IOException {
+    public DiffResult diff(@Nullable ReadPoint from, DiffQuery query, Predicate<String> nameVisible)
+            throws IOException {
         if (!caller.mayAudit()
                 || query.table().isSystem()
                 || !query.where().isBlank()
@@ -193,16 +202,16 @@ record GuardedSnapshot(StoreSnapshot moment, Caller caller, AccessGuard guard) i
         }
         guard.logRead("diff", query.table(), query.range());
         boolean withoutValues = query.output() == DiffQuery.Content.VALUES && !caller.mayRead(query.table());
-        return moment.diff(from, withoutValues ? query.keysOnly() : query, named.and(id -> mayName(caller, id)));
+        return moment.diff(from, withoutValues ? query.keysOnly() : query, nameVisible.and(id -> mayName(caller, id)));
     }
 
     /**
-     * A reader gets the entries of its tables. An auditor gets all others too, without their values. The reason of an
-     * erasure is a value of {@code _erasures}, so it needs the right to read that table. Changes of rights and rules
-     * are such values too.
+     * Returns one page of the activity log. A reader gets the entries of the tables that it may read. An auditor also
+     * gets all other entries, without their values. Erasure reasons and administrative changes are values of system
+     * tables, such as {@code _erasures}, and so require permission to read those.
      */
     @Override
-    public ActivityResult activity(ActivityRequest request, Predicate<String> named) throws IOException {
+    public ActivityResult activity(ActivityRequest request, Predicate<String> nameVisible) throws IOException {
 
         List<String> warnings = new ArrayList<>();
         ActivityQuery query = withAllowedScope(request.query(), warnings);
@@ -239,13 +248,18 @@ record GuardedSnapshot(StoreSnapshot moment, Caller caller, AccessGuard guard) i
                         query.within(tables, readable),
                         request.cursor(),
                         request.hideBookkeeping()),
-                named.and(id -> mayName(caller, id)));
+                nameVisible.and(id -> mayName(caller, id)));
         ActivityPage page = caller.mayRead(ReceiptRights.ERASURES) ? result.page() : withoutReasons(result.page());
         return new ActivityResult(
                 page, result.names(), result.cursor(), result.notes().with(warnings), result.hidden());
     }
 
-    /** @param warnings takes a sentence if the scope is narrowed */
+    /**
+     * Restricts a query to record changes if the caller may not see administrative changes. Throws if the query is for
+     * administrative changes only.
+     *
+     * @param warnings receives a sentence if the scope is narrowed
+     */
     private ActivityQuery withAllowedScope(ActivityQuery query, List<String> warnings) {
         if (caller.mayAudit() || query.scope() == ActivityQuery.Scope.RECORDS) {
             return query;

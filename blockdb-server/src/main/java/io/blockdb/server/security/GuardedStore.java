@@ -42,18 +42,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A store as one caller may use it. It is the only way from a face to entries.
+ * A store that enforces one caller's permissions. The HTTP, gRPC and Redis interfaces access entries only through it.
  *
- * <p>A read is checked after its moment is fixed. A write carries the entries that give the caller its rights as
- * conditions, so the ledger refuses it if it comes after a revocation. The caller is the author of all that it writes.
- * It may name an end user beside itself, who gives it no right.
+ * <p>A read is authorised after its snapshot is opened. A write carries conditions that the entries granting the
+ * caller's permissions are unchanged, so the ledger rejects a write that is ordered after a revocation. The caller is
+ * recorded as the author of every write. It may also name an end user, which grants no permissions.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class GuardedStore implements HostedStore {
     private static final Logger LOG = LoggerFactory.getLogger(GuardedStore.class);
 
-    /** How often a write is tried while the rights of its author keep changing. */
+    /**
+     * The maximum number of attempts for a write that keeps failing because its author's permissions change
+     * concurrently.
+     */
     private static final int ATTEMPTS_MAX = 20;
 
     private final HostedStore store;
@@ -70,7 +73,7 @@ public final class GuardedStore implements HostedStore {
         this.onBehalfOf = onBehalfOf;
     }
 
-    /** The same store for a request that names an end user for all its batches. */
+    /** Returns a copy of this store that records an end user with every batch that it writes. */
     public GuardedStore onBehalfOf(Author endUser) {
         return new GuardedStore(store, guard, endUser);
     }
@@ -81,8 +84,8 @@ public final class GuardedStore implements HostedStore {
     }
 
     /**
-     * Fails if the caller may not read or write a table. A face needs this only for what never
-     * reaches a ledger, such as messages and queued commands.
+     * Checks that the caller may write a table, or read it if {@code writes} is false. A protocol handler needs this
+     * only for operations that never reach a ledger, such as messages and queued commands.
      */
     public void check(TableName table, boolean writes) throws IOException {
         if (writes) {
@@ -93,72 +96,83 @@ public final class GuardedStore implements HostedStore {
     }
 
     @Override
-    public CompletableFuture<WriteResult> write(WriteBatch batch, Executor answers) {
-        return write(batch, answers, 1);
+    public CompletableFuture<WriteResult> write(WriteBatch batch, Executor callbackExecutor) {
+        return write(batch, callbackExecutor, 1);
     }
 
-    /** As {@link #write}, but refused if the caller's rights change meanwhile. So a later write cannot overtake it. */
-    public CompletableFuture<WriteResult> writeOnce(WriteBatch batch, Executor answers) {
-        return write(batch, answers, ATTEMPTS_MAX);
+    /**
+     * Writes a batch like {@link #write}, but fails instead of retrying if the caller's permissions change
+     * concurrently. This preserves the order of writes, because a later write could overtake a retry.
+     */
+    public CompletableFuture<WriteResult> writeOnce(WriteBatch batch, Executor callbackExecutor) {
+        return write(batch, callbackExecutor, ATTEMPTS_MAX);
     }
 
-    private CompletableFuture<WriteResult> write(WriteBatch batch, Executor answers, int attempt) {
+    private CompletableFuture<WriteResult> write(WriteBatch batch, Executor callbackExecutor, int attempt) {
         return guard.current(Consistency.LINEARIZABLE, 0)
                 .thenCompose(current -> Task.start(() -> {
                     AccessGuard.Rights rights = guard.rights();
-                    boolean reads = check(rights.caller(), batch);
+                    boolean mayReadAll = check(rights.caller(), batch);
                     if (rights.basis().isEmpty()) {
-                        return store.write(by(rights.caller(), batch), answers);
+                        return store.write(by(rights.caller(), batch), callbackExecutor);
                     }
                     List<Condition> conditions = new ArrayList<>(rights.basis());
                     conditions.addAll(batch.conditions());
                     WriteBatch own = by(rights.caller(), batch.withConditions(conditions));
-                    CompletableFuture<WriteResult> written = store.write(own, answers)
+                    CompletableFuture<WriteResult> written = store.write(own, callbackExecutor)
                             .exceptionallyCompose(failure -> isOnRights(failure) && attempt < ATTEMPTS_MAX
-                                    ? write(batch, answers, attempt + 1)
-                                    : CompletableFuture.failedFuture(reads ? failure : hidden(failure)));
-                    return reads
+                                    ? write(batch, callbackExecutor, attempt + 1)
+                                    : CompletableFuture.failedFuture(mayReadAll ? failure : hidden(failure)));
+                    return mayReadAll
                             ? written
                             : written.thenCompose(done -> done.commit().existing()
-                                    ? Task.later(guard.threads(), () -> ownRepetition(own, done))
+                                    ? Task.later(guard.threads(), () -> requireOwnRetry(own, done))
                                     : CompletableFuture.completedFuture(done));
                 }));
     }
 
-    /** Fails if the caller may not write a batch. Returns whether it may read all that the batch writes. */
+    /**
+     * Checks that the caller may write all of a batch's tables and read those of its conditions. Returns whether the
+     * caller may also read every table that the batch writes.
+     */
     private static boolean check(Caller caller, WriteBatch batch) {
-        boolean reads = true;
+        boolean mayReadAll = true;
         TableName checked = null;
         for (Operation operation : batch.operations()) {
             TableName table =
                     operation instanceof Operation.Put put ? put.table() : ((Operation.Delete) operation).table();
             if (!Objects.equals(table, checked)) {
                 caller.requireWrite(table);
-                reads &= caller.mayRead(table);
+                mayReadAll &= caller.mayRead(table);
                 checked = table;
             }
         }
         batch.conditions().forEach(condition -> caller.requireRead(condition.table()));
-        return reads;
+        return mayReadAll;
     }
 
-    /** Whether a write was refused because the rights of its author have changed since they were checked. */
+    /** Returns whether a write was rejected because its author's permissions changed after they were checked. */
     static boolean isOnRights(Throwable failure) {
         return Task.cause(failure) instanceof ConflictException conflict
                 && conflict.condition().isOnRights();
     }
 
     /**
-     * A writer who may not read must not learn that it has guessed a stored value, unless it has written that itself.
+     * Handles a batch that was already stored, for a caller without read permission. It succeeds only as a retry of the
+     * caller's own request id. Otherwise it fails as a duplicate key, because success would confirm a guess of the
+     * stored value.
      */
-    private WriteResult ownRepetition(WriteBatch batch, WriteResult existing) throws IOException {
+    private WriteResult requireOwnRetry(WriteBatch batch, WriteResult existing) throws IOException {
         if (!store.knowsRequest(batch)) {
             throw exists();
         }
         return existing;
     }
 
-    /** A refusal for a writer who may not read. It does not say which operation has met what. */
+    /**
+     * Redacts a rejection for a writer without read permission, so that it does not reveal which operation conflicted,
+     * or with what. Other failures are returned unchanged.
+     */
     static Throwable hidden(Throwable failure) {
         if (!(Task.cause(failure) instanceof RefusedException refused)) {
             return failure;
@@ -174,49 +188,51 @@ public final class GuardedStore implements HostedStore {
         };
     }
 
-    /** What a write-once key has, compared with a value. */
+    /** The result of comparing a value with what a write-once key currently stores. */
     public enum ValueComparison {
-        /** The key is free. */
+        /** The key is absent. */
         NOTHING,
-        /** The same value. */
+        /** The key has the same value. */
         SAME,
-        /** A value that was erased. */
+        /** The key's value was erased. */
         ERASED,
-        /** Another value. */
+        /** The key has a different value. */
         OTHER,
-        /** A value of another author, which the caller may not read. */
+        /** The key has another author's value, which the caller may not read, so it was not compared. */
         HIDDEN
     }
 
     /**
-     * Compares puts with what their keys have now. A writer who may not read gets a comparison only for its own
-     * entries.
+     * Compares the values of puts with those that their keys currently have. For a writer without read permission, only
+     * its own entries are compared.
      *
-     * @param puts of one table
-     * @param lengths as in {@link ReadPoint#announcing}. One value is read at a time
-     * @param goingOn called for each put; an exception that it throws ends the comparison
+     * @param puts puts to a single table
+     * @param lengths receives the length of each large value before it is read; see {@link ReadPoint#announcing}.
+     *     Values are read one at a time
+     * @param cancellationCheck called for each put, and can abort the comparison by throwing
      */
     public CompletableFuture<List<ValueComparison>> compare(
-            List<Operation.Put> puts, IntConsumer lengths, Runnable goingOn) {
+            List<Operation.Put> puts, IntConsumer lengths, Runnable cancellationCheck) {
         return store.read(ReadPoint.NOW.announcing(lengths))
-                .thenCompose(moment -> guard.current(Consistency.LINEARIZABLE, 0)
-                        .thenCompose(
-                                caller -> Task.later(guard.threads(), () -> compare(moment, caller, puts, goingOn))));
+                .thenCompose(snapshot -> guard.current(Consistency.LINEARIZABLE, 0)
+                        .thenCompose(caller ->
+                                Task.later(guard.threads(), () -> compare(snapshot, caller, puts, cancellationCheck))));
     }
 
     private static List<ValueComparison> compare(
-            StoreSnapshot moment, Caller caller, List<Operation.Put> puts, Runnable goingOn) throws IOException {
+            StoreSnapshot snapshot, Caller caller, List<Operation.Put> puts, Runnable cancellationCheck)
+            throws IOException {
         List<ValueComparison> stored = new ArrayList<>(puts.size());
         for (Operation.Put put : puts) {
-            goingOn.run();
+            cancellationCheck.run();
             caller.requireWrite(put.table());
-            boolean reads = caller.mayRead(put.table());
-            Entry entry = moment.get(put.table(), put.key(), reads ? EntryDetail.VALUE : EntryDetail.AUTHOR);
+            boolean mayReadAll = caller.mayRead(put.table());
+            Entry entry = snapshot.get(put.table(), put.key(), mayReadAll ? EntryDetail.VALUE : EntryDetail.AUTHOR);
             if (entry == null) {
                 stored.add(ValueComparison.NOTHING);
             } else if (entry.revision().state() == Revision.State.ERASED) {
                 stored.add(ValueComparison.ERASED);
-            } else if (reads
+            } else if (mayReadAll
                     || caller.wrote(Objects.requireNonNull(entry.author()).id())) {
                 stored.add(
                         Arrays.equals(entry.revision().value(), put.value())
@@ -236,17 +252,17 @@ public final class GuardedStore implements HostedStore {
     @Override
     public CompletableFuture<StoreSnapshot> read(ReadPoint at) {
         ReadPoint.Keys keys = at.keys();
-        CompletableFuture<StoreSnapshot> fixed = Task.start(() -> {
+        CompletableFuture<StoreSnapshot> opened = Task.start(() -> {
             if (keys != null && !guard.caller().mayAudit()) {
                 guard.caller().requireRead(keys.table());
             }
             return store.read(at);
         });
         return Task.after(
-                fixed,
+                opened,
                 guard.threads(),
                 () -> guard.current(at.consistency(), at.maxLagMillis())
-                        .thenApply(caller -> new GuardedSnapshot(fixed.join(), caller, guard)));
+                        .thenApply(caller -> new GuardedSnapshot(opened.join(), caller, guard)));
     }
 
     @Override
@@ -255,11 +271,13 @@ public final class GuardedStore implements HostedStore {
     }
 
     /**
-     * As {@link #begin}, for a transaction that outlives this request. A caller who may write nothing gets one that
-     * only reads, because any other may leave an entry.
+     * Begins a transaction like {@link #begin}, but returns the type that can outlive this request. A caller without
+     * any write permission gets a read-only transaction, because a read-write one may leave an outcome entry in the
+     * ledger.
      */
     public CompletableFuture<GuardedTx> beginGuarded(Tx.Options options) {
-        // This member may not know yet that the caller has become a writer.
+        // Before downgrading to read-only, catch up with the cluster: the caller may just have been granted write
+        // permission.
         CompletableFuture<Caller> known = options.readOnly() || guard.caller().mayWriteAny()
                 ? CompletableFuture.completedFuture(guard.caller())
                 : guard.confirm(options.consistency(), 0);
@@ -290,7 +308,7 @@ public final class GuardedStore implements HostedStore {
             guard.done("set the rule" + where);
         }
         if (!creation.differences().isEmpty()) {
-            // Many programs do not read the answer.
+            // Also log the difference, because many programs ignore the response.
             LOG.warn(
                     "table '{}' exists, so creating it has not changed {}; use 'table alter' for that",
                     table,
@@ -318,7 +336,10 @@ public final class GuardedStore implements HostedStore {
         return commit;
     }
 
-    /** Reasons and prefixes may name people, so only the ledger has them. */
+    /**
+     * Describes a schema change for the security log; null if such changes are not logged. Hold reasons and key
+     * prefixes are omitted, because they may identify people and so belong only in the ledger.
+     */
     private static @Nullable String auditDetail(Operation definition) {
         if (definition instanceof Operation.PlaceHold place) {
             return "placed hold " + place.name();
@@ -335,7 +356,10 @@ public final class GuardedStore implements HostedStore {
         return definition instanceof Operation.SetRetention set ? "set the retention of table " + set.table() : null;
     }
 
-    /** Creates a table whose name and rules the server has chosen. The right to write to it is enough. */
+    /**
+     * Creates a table whose name and properties the server has chosen. This requires only write permission for the
+     * table, not the admin role.
+     */
     public Commit createForWriter(Operation.CreateTable table) throws IOException {
         Caller caller = Task.await(guard.confirm(Consistency.LINEARIZABLE, 0));
         caller.requireWrite(table.table());
@@ -343,7 +367,7 @@ public final class GuardedStore implements HostedStore {
         return store.define(table, caller.id());
     }
 
-    /** Fails if a write would have to create a table, and implicit tables are off. */
+    /** Throws if a table has not been created and implicit tables are disabled. */
     public void checkImplicit(TableName table) throws IOException {
         if (!Task.await(store.read(ReadPoint.NOW.onlyDefinitions())).rules().implicitTables()
                 && !store.table(table).declared()) {
@@ -406,7 +430,10 @@ public final class GuardedStore implements HostedStore {
         return key;
     }
 
-    /** The id of a transaction cannot be guessed, and its outcome names no key. */
+    /**
+     * Returns a transaction's outcome without a permission check, because its id cannot be guessed and the outcome
+     * names no key.
+     */
     @Override
     public @Nullable EndedTransaction outcome(String transaction) throws IOException {
         return store.outcome(transaction);
@@ -428,7 +455,7 @@ public final class GuardedStore implements HostedStore {
 
     @Override
     public Recording recording(TableName table, @Nullable ReadPoint from, ReadPoint to) throws IOException {
-        requireSeen(table, to);
+        requireGapAccess(table, to);
         return store.recording(table, from, to);
     }
 
@@ -436,17 +463,22 @@ public final class GuardedStore implements HostedStore {
     public List<String> breakWarnings(
             @Nullable TableName table, @Nullable ReadPoint from, ReadPoint to, Predicate<TableName> shown)
             throws IOException {
-        Caller caller = requireSeen(table, to);
+        Caller caller = requireGapAccess(table, to);
         return store.breakWarnings(table, from, to, shown.and(each -> caller.mayAudit() || caller.mayRead(each)));
     }
 
-    /** Finds what to send beside the answer to a read of this store. */
+    /** Returns the finder of the warnings to send with the response to a historical read of this store. */
     public ReadNotes.Finder notes() {
         return ReadNotes.Finder.forServer(this, store);
     }
 
-    /** Whoever may list the changes of a table may know its breaks. Null stands for any table. */
-    private Caller requireSeen(@Nullable TableName table, ReadPoint at) throws IOException {
+    /**
+     * Checks that the caller may see a table's recording gaps, and returns the caller. That requires the same
+     * permission as listing the table's changes.
+     *
+     * @param table null to require that permission for at least one table
+     */
+    private Caller requireGapAccess(@Nullable TableName table, ReadPoint at) throws IOException {
         Caller caller = Task.await(guard.current(at.consistency(), at.maxLagMillis()));
         if (caller.mayAudit()) {
             return caller;

@@ -22,39 +22,46 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction as one caller may use it. Each step is checked when it is made, and all of them again at the commit.
+ * A transaction that enforces a caller's permissions. Each operation is checked when it is made, and all of them again
+ * at commit.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class GuardedTx implements Tx {
     private final Tx transaction;
     private final boolean readOnly;
 
-    /** Whether each read sees the newest state, of a ledger that does not have the principals. */
-    private final boolean spread;
+    /**
+     * Whether reads may go to other shards, where each sees the newest state. Those ledgers do not store the
+     * principals, so permissions must be confirmed with shard 0 after each read.
+     */
+    private final boolean sharded;
 
     private final Set<TableName> read = new HashSet<>();
     private final Set<TableName> written = new HashSet<>();
     private AccessGuard guard;
 
-    GuardedTx(Tx transaction, boolean readOnly, boolean spread, AccessGuard guard) {
+    GuardedTx(Tx transaction, boolean readOnly, boolean sharded, AccessGuard guard) {
         this.readOnly = readOnly;
         this.transaction = transaction;
-        this.spread = spread;
+        this.sharded = sharded;
         this.guard = guard;
     }
 
-    /** Goes on with the credentials of another request. */
+    /** Switches to the guard of the next request in this transaction, whose credentials then apply. */
     public void continueAs(AccessGuard next) {
         this.guard = next;
     }
 
-    /** Whether it can only read. */
+    /**
+     * Returns whether the transaction is read-only, by request or because the caller had no write permission when it
+     * began.
+     */
     public boolean readOnly() {
         return readOnly;
     }
 
-    /** As {@link GuardedStore#check}. */
+    /** Checks that the caller may write a table, or read it if {@code writes} is false. */
     public void check(TableName table, boolean writes) throws IOException {
         guard.store().check(table, writes);
     }
@@ -65,7 +72,7 @@ public final class GuardedTx implements Tx {
     }
 
     private Caller afterRead(TableName table) throws IOException {
-        Caller caller = spread ? Task.await(guard.current(Consistency.LINEARIZABLE, 0)) : guard.now();
+        Caller caller = sharded ? Task.await(guard.current(Consistency.LINEARIZABLE, 0)) : guard.now();
         caller.requireRead(table);
         return caller;
     }
@@ -90,7 +97,10 @@ public final class GuardedTx implements Tx {
         return entry == null ? null : GuardedSnapshot.shown(entry, caller);
     }
 
-    /** The cluster is asked once. Each further step is checked with what this member knows. */
+    /**
+     * Opens a scan. Permissions are confirmed with the cluster at most once, at the start, and each advance checks them
+     * against this member's state.
+     */
     @Override
     public ScanCursor scan(TableName table, KeyRange range, EntryDetail detail) throws IOException {
         beforeRead(table);
@@ -108,7 +118,10 @@ public final class GuardedTx implements Tx {
         });
     }
 
-    /** A writer who may not read gets the same refusal for any value, if a write-once key exists. */
+    /**
+     * Buffers a put. If a write-once key exists, a writer without read permission gets the same error for any value,
+     * and so cannot test guesses.
+     */
     @Override
     public void put(TableName table, byte[] key, byte[] value, long expiresAt) throws IOException {
         if (beforeWrite(table).mayRead(table)) {
@@ -133,26 +146,30 @@ public final class GuardedTx implements Tx {
     }
 
     @Override
-    public CompletableFuture<Void> lock(TableName table, byte[] key, Executor threads) {
+    public CompletableFuture<Void> lock(TableName table, byte[] key, Executor executor) {
         return Task.start(() -> {
             Caller unused = beforeWrite(table);
-            return transaction.lock(table, key, threads);
+            return transaction.lock(table, key, executor);
         });
     }
 
-    /** @param more is empty for a face; the conditions on the caller's own rights are added */
+    /**
+     * Commits the transaction, on the condition that the caller's permissions are unchanged.
+     *
+     * @param extraConditions further conditions for the commit. Protocol handlers pass an empty list
+     */
     @Override
-    public CompletableFuture<@Nullable WriteResult> commit(List<Condition.Unchanged> more, Executor answers)
-            throws IOException {
+    public CompletableFuture<@Nullable WriteResult> commit(
+            List<Condition.Unchanged> extraConditions, Executor callbackExecutor) throws IOException {
         if (written.isEmpty() || guard.caller().principal() == null) {
-            return transaction.commit(more, answers);
+            return transaction.commit(extraConditions, callbackExecutor);
         }
         return guard.current(Consistency.LINEARIZABLE, 0)
                 .thenCompose(current -> Task.start(() -> {
                     AccessGuard.Rights rights = check();
                     List<Condition.Unchanged> all = new ArrayList<>(rights.basis());
-                    all.addAll(more);
-                    return transaction.commit(all, answers);
+                    all.addAll(extraConditions);
+                    return transaction.commit(all, callbackExecutor);
                 }))
                 .exceptionallyCompose(failure -> {
                     transaction.rollback();

@@ -3,8 +3,8 @@ package io.blockdb.server.security;
 import io.blockdb.service.ErrorCode;
 
 /**
- * The attempt was not checked, because of too many failures from this source or for this principal, or because too many
- * passwords are being checked.
+ * Thrown if a login attempt is rejected without checking its credentials: after too many failures from the client's
+ * address or for the principal, or while too many passwords are being hashed.
  */
 public final class LockedOutException extends RuntimeException implements ErrorCode.Source {
     private static final long serialVersionUID = 1L;
@@ -12,14 +12,16 @@ public final class LockedOutException extends RuntimeException implements ErrorC
     private final int retryAfterSeconds;
 
     /**
-     * @param retryAfterSeconds time after which another attempt is accepted, at least 1
+     * Creates an exception without a stack trace.
+     *
+     * @param retryAfterSeconds the delay after which another attempt is accepted; raised to 1 if smaller
      */
     LockedOutException(String message, int retryAfterSeconds) {
         super(message, null, false, false);
         this.retryAfterSeconds = Math.max(1, retryAfterSeconds);
     }
 
-    /** Seconds after which another attempt is accepted. */
+    /** Returns the number of seconds after which another attempt is accepted. */
     public int retryAfterSeconds() {
         return retryAfterSeconds;
     }

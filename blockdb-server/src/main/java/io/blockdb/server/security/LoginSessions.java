@@ -13,11 +13,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sessions of logged-in callers. They are kept only in memory, under the SHA-256 of the token. A restart ends all
- * sessions, and the memory contains nothing that could be used to log in.
+ * The sessions of callers who have logged in with a password. They are kept only in memory, keyed by the SHA-256 of the
+ * session token. A restart therefore ends all sessions, and the table contains nothing that could be used to log in.
  *
- * <p>The number of sessions is limited. A principal with too many loses its oldest one; if there are too many in total,
- * the oldest of all ends. Threading: any thread.
+ * <p>The number of sessions is bounded, both for each principal and in total. When a bound is reached, the oldest
+ * session under it is evicted.
+ *
+ * <p>Threading: thread-safe.
  */
 final class LoginSessions {
     private static final int SESSIONS_MAX = 100_000;
@@ -28,24 +30,25 @@ final class LoginSessions {
     private final Duration duration;
     private final SecureRandom random = new SecureRandom();
 
-    /** By the token's digest, the oldest first. */
+    /** The sessions by the SHA-256 of their token, oldest first. */
     @GuardedBy("this")
     private final Map<Hash, Session> sessions = new LinkedHashMap<>();
 
     @GuardedBy("this")
-    private final Map<String, Integer> ofPrincipal = new LinkedHashMap<>();
+    private final Map<String, Integer> countsByPrincipal = new LinkedHashMap<>();
 
     /**
-     * A session.
+     * The server-side state of a login session.
      *
-     * @param principal id of the principal that logged in
-     * @param credential sequence number of the password that was checked; changing the password ends the session
+     * @param principal the id of the principal that logged in
+     * @param credential the sequence of the password entry that was checked, so that changing the password ends the
+     *     session
      */
     record Session(String principal, long credential, Instant expiresAt) {}
 
-    /** A new session, as reported to the client. The token is shown only once. */
+    /** A new session, as returned to the client. The token cannot be retrieved later. */
     record NewSession(String token, Instant expiresAt) {
-        /** Leaves out the token. */
+        /** Returns a description without the token, so that it is safe to log. */
         @Override
         public String toString() {
             return "a session until " + expiresAt;
@@ -56,12 +59,12 @@ final class LoginSessions {
         this.duration = duration;
     }
 
-    /** Whether a text has the form of a session token. */
-    static boolean isToken(String shown) {
-        return FORM.matcher(shown).matches();
+    /** Returns whether a string has the syntax of a session token. */
+    static boolean isToken(String token) {
+        return FORM.matcher(token).matches();
     }
 
-    /** Starts a session. */
+    /** Starts a session for a principal, and generates its random token. */
     NewSession open(String principal, long credential, Instant now) {
         byte[] secret = new byte[SECRET_LENGTH];
         random.nextBytes(secret);
@@ -69,16 +72,16 @@ final class LoginSessions {
         Session session = new Session(principal, credential, now.plus(duration));
         Hash digest = Digests.sha256(token);
         synchronized (this) {
-            makeRoom(principal, now);
+            evictFor(principal, now);
             sessions.put(digest, session);
-            ofPrincipal.merge(principal, 1, Integer::sum);
+            countsByPrincipal.merge(principal, 1, Integer::sum);
         }
         return new NewSession(token, session.expiresAt());
     }
 
     @GuardedBy("this")
-    private void makeRoom(String principal, Instant now) {
-        // All sessions last equally long, so expired ones come first.
+    private void evictFor(String principal, Instant now) {
+        // All sessions have the same lifetime, so the expired ones come first in insertion order.
         Iterator<Map.Entry<Hash, Session>> oldest = sessions.entrySet().iterator();
         while (oldest.hasNext()) {
             Session session = oldest.next().getValue();
@@ -86,49 +89,49 @@ final class LoginSessions {
                 break;
             }
             oldest.remove();
-            counted(session);
+            decrementCount(session);
         }
-        if (ofPrincipal.getOrDefault(principal, 0) >= SESSIONS_OF_ONE_MAX) {
+        if (countsByPrincipal.getOrDefault(principal, 0) >= SESSIONS_OF_ONE_MAX) {
             Iterator<Session> own = sessions.values().iterator();
             for (boolean found = false; !found && own.hasNext(); ) {
                 Session session = own.next();
                 found = session.principal().equals(principal);
                 if (found) {
                     own.remove();
-                    counted(session);
+                    decrementCount(session);
                 }
             }
         }
     }
 
     @GuardedBy("this")
-    private void counted(Session gone) {
-        ofPrincipal.computeIfPresent(gone.principal(), (id, count) -> count == 1 ? null : count - 1);
+    private void decrementCount(Session removed) {
+        countsByPrincipal.computeIfPresent(removed.principal(), (id, count) -> count == 1 ? null : count - 1);
     }
 
-    /** The session of a token; null if there is none or it has expired. */
+    /** Returns the session of a token; null if there is none, or it has expired. */
     @Nullable
-    Session find(String shown, Instant now) {
-        Hash digest = Digests.sha256(shown);
+    Session find(String token, Instant now) {
+        Hash digest = Digests.sha256(token);
         synchronized (this) {
             Session session = sessions.get(digest);
             return session == null || !session.expiresAt().isAfter(now) ? null : session;
         }
     }
 
-    /** Ends a session. Returns whether it existed. */
-    boolean end(String shown) {
-        Hash digest = Digests.sha256(shown);
+    /** Ends the session of a token, and returns whether it existed. */
+    boolean end(String token) {
+        Hash digest = Digests.sha256(token);
         synchronized (this) {
-            Session gone = sessions.remove(digest);
-            if (gone != null) {
-                counted(gone);
+            Session removed = sessions.remove(digest);
+            if (removed != null) {
+                decrementCount(removed);
             }
-            return gone != null;
+            return removed != null;
         }
     }
 
-    /** The number of sessions, including expired ones that have not been removed yet. */
+    /** Returns the number of sessions, including expired ones that have not been removed yet. */
     synchronized int size() {
         return sessions.size();
     }

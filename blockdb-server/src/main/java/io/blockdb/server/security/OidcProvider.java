@@ -12,17 +12,17 @@ import java.text.ParseException;
 import java.util.Map;
 
 /**
- * What a provider of OpenID Connect publishes about itself.
+ * The endpoints and signing keys from an OpenID Connect provider's discovery document.
  *
- * @param authorizationEndpoint where a browser logs in; empty if the provider serves only programs
- * @param tokenEndpoint where the browser gets its token; empty likewise
- * @param keys the public keys that sign its tokens
+ * @param authorizationEndpoint the URL at which a browser logs in; empty if the provider serves only programs
+ * @param tokenEndpoint the URL from which a browser gets its token; empty if the provider publishes none
+ * @param keys the public keys that verify the provider's tokens
  */
 public record OidcProvider(String authorizationEndpoint, String tokenEndpoint, JWKSet keys) {
     private static final int TIMEOUT_MILLIS = 10_000;
     private static final int BYTES_MAX = 1 << 20;
 
-    /** Reads the discovery document and the keys of an issuer. */
+    /** Downloads an issuer's discovery document and public keys. */
     static OidcProvider fetch(String issuer) throws IOException {
         String discovery = issuer.replaceFirst("/$", "") + "/.well-known/openid-configuration";
         try {
@@ -55,7 +55,7 @@ public record OidcProvider(String authorizationEndpoint, String tokenEndpoint, J
 
     private static Map<String, Object> read(String address) throws IOException, ParseException {
         DefaultResourceRetriever retriever = new DefaultResourceRetriever(TIMEOUT_MILLIS, TIMEOUT_MILLIS, BYTES_MAX) {
-            /** A redirect could lead to an address that was not checked. */
+            /** Disables redirects, which could lead to a URL that was not validated. */
             @Override
             protected HttpURLConnection openHTTPConnection(URL url) throws IOException {
                 HttpURLConnection connection = super.openHTTPConnection(url);

@@ -18,10 +18,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records in the security log who reads the tables of {@code auth.audit_reads}. A line never has a value or a condition
- * of a search. It is written before the answer, and without it the read is refused.
+ * The read audit log: records in the security log who reads the tables listed in {@code auth.audit_reads}. A line never
+ * contains a value or a search condition. The log fails closed: each line is written before the response, and if that
+ * fails, the read is rejected.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class ReadLog {
     private static final Logger LOG = LoggerFactory.getLogger(SecurityLog.READS_LOGGER);
@@ -35,18 +36,21 @@ public final class ReadLog {
     private final Duty duty =
             new Duty("read_log", "recording reads", this::resume).check(DutyStatus.State.FAILING, () -> failure);
 
-    /** The lines of the open batch. */
+    /** The lines of the current {@link LineBatch}, which have not been written yet. */
     private final StringBuilder queued = new StringBuilder();
 
     private LineBatch open = new LineBatch();
 
-    /** Lines of several requests that reach the file in one system call. The lock of the log guards it. */
+    /**
+     * The audit lines of several requests, which are written to the file in one system call. Guarded by the enclosing
+     * {@link ReadLog}'s lock.
+     */
     public final class LineBatch {
-        private @Nullable StoreException refusal;
+        private @Nullable StoreException rejection;
 
         /**
-         * Writes the lines, unless that has been tried. Returns null if they are written, or else why the reads are
-         * refused.
+         * Writes this batch's lines, unless that has already been attempted. Returns null if they were written, and
+         * otherwise the exception with which to reject the reads.
          */
         public @Nullable StoreException flush() {
             synchronized (ReadLog.this) {
@@ -54,17 +58,23 @@ public final class ReadLog {
                     try {
                         write(queued);
                     } catch (StoreException e) {
-                        refusal = e;
+                        rejection = e;
                     }
                     queued.setLength(0);
                     open = new LineBatch();
                 }
-                return refusal;
+                return rejection;
             }
         }
     }
 
-    /** @param logged the tables. The majority of a cluster may add some, also to a server that has no file */
+    /**
+     * Creates the read audit log.
+     *
+     * @param logged supplies the names of the audited tables. A cluster's majority may add tables, even on a server
+     *     that has no audit file
+     * @param hasFile whether {@code auth.audit_file} is set. Without it, audited reads are rejected
+     */
     ReadLog(Supplier<Set<String>> logged, boolean hasFile) {
         this.logged = logged;
         this.hasFile = hasFile;
@@ -76,7 +86,10 @@ public final class ReadLog {
         }
     }
 
-    /** After a failure, finds out when the file takes lines again. */
+    /**
+     * Probes after a failure whether the audit file is writable again, by logging a line, and clears the failure if so.
+     * Otherwise the logger throws, and the background task is retried.
+     */
     private StepResult resume() {
         LOG.info("resumed after refusing reads");
         failure = null;
@@ -84,9 +97,11 @@ public final class ReadLog {
     }
 
     /**
-     * @param table null if the read may reach any table
-     * @param key null if it reads the range
-     * @param deferred takes the line; null if it is written now
+     * Logs one read if its table is audited, and throws if the line cannot be written.
+     *
+     * @param table the table that is read; null if the read may reach any table
+     * @param key the key that is read; null for a read of {@code range}
+     * @param deferred the buffer to append the line to; null to write the line immediately
      */
     void record(
             RequestMetadata request,
@@ -127,7 +142,10 @@ public final class ReadLog {
         }
     }
 
-    /** Queues lines that were {@linkplain AccessGuard#deferReads deferred}. Flush their batch before the answer. */
+    /**
+     * Queues {@linkplain AccessGuard#deferReads deferred} audit lines, and returns their batch. The caller must flush
+     * the batch before sending the response.
+     */
     public synchronized LineBatch enqueue(StringBuilder lines) {
         LineBatch batch = open;
         if (queued.append(lines).length() >= BATCH_CHARS_MAX) {
@@ -148,7 +166,10 @@ public final class ReadLog {
         }
     }
 
-    /** Escapes bytes as a URL does, so that no key can forge a field or a line. */
+    /**
+     * Appends a key as a field of an audit line, unless the key is null. The key is truncated if long, and
+     * percent-encoded so that it cannot forge a field or a line.
+     */
     private static void append(StringBuilder line, String field, byte @Nullable [] key) {
         if (key == null) {
             return;

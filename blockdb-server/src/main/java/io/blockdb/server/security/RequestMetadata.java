@@ -3,13 +3,13 @@ package io.blockdb.server.security;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The facts about a request that are known before authentication.
+ * The attributes of a request that are available before authentication.
  *
- * @param id the id of the request, in its response and in the logs
+ * @param id the request's id, which appears in its response and in the logs
  * @param method the HTTP method
- * @param path the path, without the query
- * @param source the client's address
- * @param authorization the {@code Authorization} header; null: there is none
+ * @param path the URL path, without the query string
+ * @param source the client's IP address
+ * @param authorization the {@code Authorization} header; null if there is none
  */
 public record RequestMetadata(
         String id,
@@ -17,7 +17,7 @@ public record RequestMetadata(
         String path,
         String source,
         @Nullable String authorization) {
-    /** Leaves out the credentials. */
+    /** Returns a description without the credentials, so that it is safe to log. */
     @Override
     public String toString() {
         return method + " " + path + " from " + source;

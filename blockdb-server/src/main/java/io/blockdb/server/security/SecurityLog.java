@@ -4,61 +4,67 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The security log of refused requests, logins, and changes to principals, rights, retention and holds. It is written
- * by a logger of its own, {@code io.blockdb.audit}, which can have a separate file. The only client input in it is the
- * path, and the names of tables and holds. Headers, queries and names that do not belong to a principal are left out,
- * because they may contain secrets: people type passwords into the name field.
+ * The security log, which records denied requests, logins, and changes to principals, permissions, retention and legal
+ * holds. It uses its own logger, {@code io.blockdb.audit}, which can have a separate file.
  *
- * <p>Threading: any thread.
+ * <p>The only client input that it records is the request path and the names of tables and holds. Headers, query
+ * strings and unknown login names are omitted, because they may contain secrets: people type passwords into the name
+ * field.
+ *
+ * <p>Threading: thread-safe.
  */
 public final class SecurityLog {
-    /** The name of the logger. */
+    /** The name of the security log's logger. */
     public static final String LOGGER = "io.blockdb.audit";
 
-    /** The name of the logger below it that records reads. */
+    /** The name of the child logger for the read audit log. */
     public static final String READS_LOGGER = LOGGER + ".reads";
 
     private static final Logger LOG = LoggerFactory.getLogger(LOGGER);
     private static final int PATH_LENGTH_MAX = 200;
 
     /**
-     * Records a refused request.
+     * Records a denied request.
      *
-     * @param who id of the principal that the caller was or claimed to be; empty: none
+     * @param who the id of the principal that the caller was or claimed to be; empty if there is none
      */
-    public void refused(RequestMetadata facts, int status, String who, String why) {
+    public void refused(RequestMetadata request, int status, String who, String why) {
         LOG.warn(
                 "refused status={} principal={} source={} request={} method={} path={} reason=\"{}\"",
                 status,
                 name(who),
-                facts.source(),
-                facts.id(),
-                shown(facts.method()),
-                shown(facts.path()),
-                shown(why));
+                request.source(),
+                request.id(),
+                escaped(request.method()),
+                escaped(request.path()),
+                escaped(why));
     }
 
     /**
-     * Records an action.
+     * Records a successful login or administrative change.
      *
-     * @param what the action and its object, named by id
+     * @param who the id of the acting principal; empty if there is none
+     * @param what describes the action, naming principals and tokens by their ids
      */
-    public void done(RequestMetadata facts, String who, String what) {
+    public void done(RequestMetadata request, String who, String what) {
         LOG.info(
                 "done principal={} source={} request={} what=\"{}\"",
                 name(who),
-                facts.source(),
-                facts.id(),
-                shown(what));
+                request.source(),
+                request.id(),
+                escaped(what));
     }
 
     static String name(String who) {
         return who.isEmpty() ? "-" : who;
     }
 
-    /** Writes text on one line and limits its length, so that nobody can forge a line of the trail. */
-    private static String shown(String text) {
-        StringBuilder shown = new StringBuilder();
+    /**
+     * Truncates a string and escapes its quotes, backslashes and control characters, so that client input cannot forge
+     * a log line.
+     */
+    private static String escaped(String text) {
+        StringBuilder escaped = new StringBuilder();
         text.codePoints().limit(PATH_LENGTH_MAX).forEach(c -> {
             if (c == '"'
                     || c == '\\'
@@ -66,11 +72,11 @@ public final class SecurityLog {
                     || Character.getType(c) == Character.SURROGATE
                     || Character.getType(c) == Character.LINE_SEPARATOR
                     || Character.getType(c) == Character.PARAGRAPH_SEPARATOR) {
-                shown.append("\\u%04x".formatted(c));
+                escaped.append("\\u%04x".formatted(c));
             } else {
-                shown.appendCodePoint(c);
+                escaped.appendCodePoint(c);
             }
         });
-        return shown.toString();
+        return escaped.toString();
     }
 }

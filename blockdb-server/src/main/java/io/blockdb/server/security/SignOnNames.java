@@ -5,25 +5,36 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Many providers let people choose their own names. A history must not seem to name somebody else by such a name. */
+/**
+ * Validates the display name that a single sign-on token proposes for a new principal. Many providers let users choose
+ * their own names, and such a name must not let them impersonate another author in a history.
+ */
 final class SignOnNames {
     private static final Pattern INVISIBLE = Pattern.compile("\\p{Cf}");
 
-    /** What histories add to a name: the program of an end user, and the id of a principal. */
-    private static final Pattern ADDITION = Pattern.compile(",\\s*through\\s|\\b[0-9a-f]{16}\\b");
+    /**
+     * Matches the annotations that histories add to an author's name: ", through" before the program that acted for an
+     * end user, and a principal's id.
+     */
+    private static final Pattern AUTHOR_ANNOTATION = Pattern.compile(",\\s*through\\s|\\b[0-9a-f]{16}\\b");
 
     private SignOnNames() {}
 
-    /** @param taken the names of the principals without single sign-on */
+    /**
+     * Returns whether a name, after Unicode normalisation, neither imitates an author annotation nor collides with
+     * another principal's name.
+     *
+     * @param taken the names of the active principals that do not use single sign-on
+     */
     static boolean isUsable(String name, Set<String> taken) {
-        String seen = INVISIBLE
+        String normalised = INVISIBLE
                 .matcher(Normalizer.normalize(name, Normalizer.Form.NFKC))
                 .replaceAll("")
                 .strip();
-        // A search for PROGRAM/USER finds an end user.
-        String program = seen.split("/", -1)[0];
+        // A name of the form PROGRAM/USER would look like an end user of PROGRAM in a search, so check that prefix too.
+        String program = normalised.split("/", -1)[0];
         return !program.isEmpty()
-                && !ADDITION.matcher(seen).find()
-                && Stream.of(seen, program).noneMatch(taken::contains);
+                && !AUTHOR_ANNOTATION.matcher(normalised).find()
+                && Stream.of(normalised, program).noneMatch(taken::contains);
     }
 }

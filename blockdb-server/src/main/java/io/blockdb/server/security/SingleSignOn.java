@@ -25,21 +25,27 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the principal for an access token of the company's provider. The provider says who calls, and in which groups.
- * No request waits for it: a duty fetches its keys, and they stay valid while it is down.
+ * Authenticates OpenID Connect access tokens, and maps each to a principal and its groups. No request waits for the
+ * identity provider: a background task fetches its public keys, and the cached keys stay valid while the provider is
+ * down.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class SingleSignOn {
-    /** A key that the provider has withdrawn is accepted for at most this long. */
+    /**
+     * The interval between fetches of the provider's keys. It bounds how long a withdrawn key is still accepted,
+     * provided that the provider is reachable.
+     */
     private static final Duration REFRESH = Duration.ofMinutes(5);
 
-    /** Tokens with an unknown key cause at most one fetch in this time. */
+    /**
+     * The minimum interval between successful fetches, which rate-limits those triggered by tokens with an unknown key.
+     */
     private static final Duration FETCH_PAUSE = Duration.ofSeconds(10);
 
     private static final int CACHED_MAX = 10_000;
 
-    /** The claims that may name a person, the best first. */
+    /** The claims from which a new principal's name is taken, in order of preference. */
     private static final List<String> NAME_CLAIMS = List.of("name", "preferred_username", "email", "sub");
 
     private final String issuer;
@@ -51,13 +57,23 @@ final class SingleSignOn {
 
     private volatile @Nullable Fetched fetched;
 
-    /** Only the duty uses it. */
+    /** The earliest time of the next fetch of the provider's keys. Confined to the background task. */
     private Instant nextFetch = Instant.MIN;
 
-    /** @param accepted by the digest of the token. It goes with the keys that have checked it */
+    /**
+     * The provider's keys, with the cache of tokens that they have verified. A change of the keys discards the cache.
+     *
+     * @param accepted the verified tokens, by their SHA-256
+     */
     private record Fetched(OidcProvider provider, Map<Hash, Cached> accepted) {}
 
-    /** @param outdated whether its groups may be those from before the person was removed */
+    /**
+     * The cached result of verifying a token.
+     *
+     * @param principal the id of the token's principal
+     * @param outdated whether the token predates a user's removal, so that its groups may be those from before this
+     *     person was removed
+     */
     private record Cached(String principal, Instant expiresAt, boolean outdated) {
         Accepted accept(Principal current, List<Principal> groups) {
             if (outdated && !groups.isEmpty()) {
@@ -69,7 +85,7 @@ final class SingleSignOn {
         }
     }
 
-    /** A valid token, and whose it is. */
+    /** The principal, groups and expiry time of a valid token. */
     record Accepted(Principal principal, List<Principal> groups, Instant expiresAt) {}
 
     SingleSignOn(String issuer, SettingValues config, InstantSource clock, InstantSource calendar) {
@@ -79,9 +95,13 @@ final class SingleSignOn {
         this.calendar = calendar;
     }
 
-    /** Whether a text has the form of a JSON Web Token: the base64 of a JSON object, and two dots. */
-    static boolean isToken(String shown) {
-        return (shown.startsWith("eyJ") || shown.startsWith("ewo")) && shown.indexOf('.') < shown.lastIndexOf('.');
+    /**
+     * Returns whether a string looks like a JSON Web Token: it begins like a Base64-encoded JSON object, and has at
+     * least two dots.
+     */
+    static boolean isToken(String tokenText) {
+        return (tokenText.startsWith("eyJ") || tokenText.startsWith("ewo"))
+                && tokenText.indexOf('.') < tokenText.lastIndexOf('.');
     }
 
     void start(Duties duties) {
@@ -103,56 +123,58 @@ final class SingleSignOn {
         return StepResult.DONE;
     }
 
-    /** Null until the provider has answered once. */
+    /** Returns the provider's endpoints and keys; null until the first successful fetch. */
     @Nullable
     OidcProvider provider() {
         Fetched known = fetched;
         return known == null ? null : known.provider();
     }
 
-    /** Whether a token was accepted before, so that it causes no first login. */
-    boolean knows(String shown) {
+    /** Returns whether a token is in the cache of verified tokens, and so will not trigger a first login. */
+    boolean knows(String tokenText) {
         Fetched known = fetched;
-        return known != null && known.accepted().containsKey(Digests.sha256(shown));
+        return known != null && known.accepted().containsKey(Digests.sha256(tokenText));
     }
 
     /**
-     * Checks a token, and returns its principal and its groups as they are now.
+     * Verifies a token, and returns the current state of its principal and groups.
      *
-     * @param added gets the principal of a first login, which waits for the ledger; null if none may be added
-     * @throws UnauthorizedException if the token is not valid, or no principal has its subject
-     * @throws UnavailableException if the provider's keys are not known yet
+     * @param onFirstLogin receives the principal that a first login creates, which blocks on a ledger write; null to
+     *     forbid creating a principal
+     * @throws UnauthorizedException if the token is invalid, or its subject has no principal and none can be created
+     * @throws UnavailableException if the provider's keys have not been fetched yet
      */
-    Accepted authenticate(String shown, Principals principals, @Nullable Consumer<Principal> added) throws IOException {
+    Accepted authenticate(String tokenText, Principals principals, @Nullable Consumer<Principal> onFirstLogin)
+            throws IOException {
         Fetched known = fetched;
         if (known == null) {
             throw new UnavailableException("this server does not have the keys of " + issuer + " yet: see /health");
         }
-        Hash digest = Digests.sha256(shown);
+        Hash digest = Digests.sha256(tokenText);
         Cached cached = known.accepted().get(digest);
         Principal principal = cached == null ? null : principals.find(cached.principal());
         if (cached != null && principal != null && principal.active()) {
             requireUnexpired(cached.expiresAt());
-            return cached.accept(principal, groups(shown, principals));
+            return cached.accept(principal, groups(tokenText, principals));
         }
         known.accepted().remove(digest);
-        AccessToken token = verify(shown, known.provider());
-        List<Principal> groups = groups(shown, principals);
+        AccessToken token = verify(tokenText, known.provider());
+        List<Principal> groups = groups(tokenText, principals);
         principal = principals.byIdentity(issuer, token.subject());
         if (principal == null) {
-            if (added == null
+            if (onFirstLogin == null
                     || groups.stream().allMatch(group -> group.grants().isEmpty())) {
                 throw new UnauthorizedException(
                         "this account has no principal, and none of its groups has a role. An admin adds one"
                                 + " with 'blockdb-cli auth add-principal NAME', and --subject SUB or --group GROUP");
             }
-            principal = firstLogin(token, AccessToken.claims(shown), principals);
-            added.accept(principal);
+            principal = firstLogin(token, AccessToken.claims(tokenText), principals);
+            onFirstLogin.accept(principal);
         }
         if (known.accepted().size() >= CACHED_MAX) {
             known.accepted().clear();
         }
-        boolean outdated = principals.predatesRemoval(principal.id(), issuedAt(AccessToken.claims(shown)));
+        boolean outdated = principals.predatesRemoval(principal.id(), issuedAt(AccessToken.claims(tokenText)));
         Cached checked = new Cached(principal.id(), token.expiresAt(), outdated);
         known.accepted().put(digest, checked);
         return checked.accept(principal, groups);
@@ -162,9 +184,9 @@ final class SingleSignOn {
         return claims.get("iat") instanceof Number seconds ? TimeUnit.SECONDS.toMicros(seconds.longValue()) : 0;
     }
 
-    private AccessToken verify(String shown, OidcProvider provider) {
+    private AccessToken verify(String tokenText, OidcProvider provider) {
         AccessToken token = AccessToken.verify(
-                shown, provider.keys(), issuer, config.get(OidcSettings.AUDIENCE), calendar.instant());
+                tokenText, provider.keys(), issuer, config.get(OidcSettings.AUDIENCE), calendar.instant());
         if (token == null) {
             duty.wake();
             throw new UnauthorizedException("no known key of " + issuer

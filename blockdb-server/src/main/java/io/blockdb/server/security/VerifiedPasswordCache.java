@@ -11,11 +11,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers names and passwords for a short time after a successful check. A client that sends them with every request
- * then causes only an occasional hash. The memory contains no passwords, but their HMACs under a random key of this
- * process.
+ * A bounded LRU cache of recently verified names and passwords. A client that sends its password with every request
+ * then costs only an occasional PBKDF2 hash. The cache holds no passwords, only their HMACs under a random per-process
+ * key.
  *
- * <p>The number of entries is limited. Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class VerifiedPasswordCache {
     private static final int REMEMBERED_MAX = 1_000;
@@ -41,8 +41,8 @@ final class VerifiedPasswordCache {
     }
 
     /**
-     * The result of an earlier check of a name and password; null: there is none. The caller must check that it is
-     * still valid.
+     * Returns the cached result of verifying a name and password; null if there is none, or it has expired. The caller
+     * must check that the principal still exists and has the same password.
      */
     Principals.@Nullable Proven find(String name, String password, Instant now) {
         Hash digest = Digests.keyed(key, name + ":" + password);
@@ -56,7 +56,7 @@ final class VerifiedPasswordCache {
         }
     }
 
-    /** Remembers a name and password that were correct. */
+    /** Caches a successfully verified name and password. */
     void add(String name, String password, Principals.Proven proven, Instant now) {
         Hash digest = Digests.keyed(key, name + ":" + password);
         synchronized (this) {

@@ -1,8 +1,15 @@
 /**
- * Authentication and authorization.
+ * Authentication and authorisation for all of the server's protocols.
  *
- * <p>{@code CallerAuthenticator} admits a caller. A face reaches data only through the {@code AccessGuard} of its
- * caller. docs/operate/auth.md says when rights are checked.
+ * <p>{@code CallerAuthenticator} turns a request's credentials into a {@code Caller}. It uses {@code LoginSessions} for
+ * session tokens, {@code SingleSignOn} for OpenID Connect tokens, and {@code Lockout} against password guessing.
+ *
+ * <p>A protocol handler then accesses data only through the caller's {@code AccessGuard}. That provides
+ * {@code GuardedStore} and {@code GuardedPrincipals}, which check the permissions again when each operation takes
+ * effect. docs/operate/auth.md says when that is.
+ *
+ * <p>{@code SecurityLog} records logins, denied requests and administrative changes. {@code ReadLog} records the reads
+ * of audited tables.
  */
 @NullMarked
 package io.blockdb.server.security;

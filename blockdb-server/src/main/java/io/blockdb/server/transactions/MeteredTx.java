@@ -23,74 +23,80 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads and writes of a client's transaction. What the transaction will keep is counted first: against the limits
- * of one batch, and against the memory of the server. So a step that is refused leaves nothing behind.
+ * Wraps a client's transaction to enforce resource limits. Before each operation, the data that the transaction will
+ * retain is checked against the batch limits, and reserved from the server's memory budget. A rejected operation
+ * therefore has no effect.
  *
- * <p>Threading: only the request that has entered the transaction.
+ * <p>Threading: confined to the request that is currently using the transaction.
  */
 public final class MeteredTx {
-    /** What an open transaction, and each of its scans, takes without any key. */
+    /** The estimated fixed memory of an open transaction, and of each of its scans. */
     private static final int OWN_BYTES = 2 << 10;
 
-    /** What a key takes besides its bytes. */
+    /** The estimated memory overhead of each key that a transaction reads or writes, beyond the key's own bytes. */
     private static final int KEY_BYTES = 300;
 
-    /** A key is kept here, in the transaction, and in a lock. */
+    /** The number of copies of each key in memory: in this class, in the transaction, and in a lock. */
     private static final int KEY_COPIES = 3;
 
-    /** A value that is read is in memory as stored, and twice as text. */
+    /**
+     * The memory needed for a value that is read, as a multiple of its length: once as stored, and twice as text for
+     * the response.
+     */
     private static final int VALUE_COPIES = 3;
 
-    /** What one request may read without being counted. The number of threads limits that. */
+    /**
+     * The number of bytes that one request may read without reserving memory. The number of threads bounds the total.
+     */
     private static final int FREE_BYTES = 64 << 10;
 
     private final GuardedTx transaction;
     private final boolean readOnly;
     private final ServerConfig config;
     private final MemoryBudget.Account memory;
-    private final MemoryBudget.Account answer;
+    private final MemoryBudget.Account responseMemory;
     private final Set<ByteBuffer> read = new HashSet<>();
 
-    /** The length of each key that was written, with its last value. */
+    /** For each written key, the combined length in bytes of the key and its latest value. */
     private final Map<ByteBuffer, Integer> written = new HashMap<>();
 
     private long bytes;
-    private long answered;
+    private long responseBytes;
 
     MeteredTx(GuardedTx transaction, boolean readOnly, ServerConfig config, MemoryBudget budget) {
         this.transaction = transaction;
         this.readOnly = readOnly;
         this.config = config;
         this.memory = budget.forState();
-        this.answer = budget.forRequest();
-        keep(OWN_BYTES);
+        this.responseMemory = budget.forRequest();
+        reserve(OWN_BYTES);
     }
 
-    /** Releases what the present request has read. */
+    /** Releases the memory reserved for the current request's response. */
     void endRequest() {
-        answered = 0;
-        answer.close();
+        responseBytes = 0;
+        responseMemory.close();
     }
 
-    /** Releases everything, because the transaction has ended. */
+    /** Releases the transaction's memory reservation once it has ended. */
     void close() {
         memory.close();
     }
 
     private Entry counted(Entry entry) {
         long length = entry.revision().key().length + length(entry.revision().value());
-        answered += length;
-        if (answered > FREE_BYTES) {
-            answer.take(VALUE_COPIES * length, "this read");
+        responseBytes += length;
+        if (responseBytes > FREE_BYTES) {
+            responseMemory.take(VALUE_COPIES * length, "this read");
         }
         return entry;
     }
 
-    private void keep(long more) {
+    private void reserve(long more) {
         memory.take(more, "open transactions");
     }
 
-    private void fit(int keys, long moreBytes) {
+    private void checkBatchLimits(int keys, long moreBytes) {
         if (keys > config.get(LimitSettings.BATCH_OPERATIONS)
                 || bytes + moreBytes > config.get(LimitSettings.BATCH_SIZE)) {
             throw new StoreException(
@@ -104,21 +110,24 @@ public final class MeteredTx {
     private void countRead(TableName table, byte[] key) {
         ByteBuffer name = ByteBuffer.wrap(table.indexKey(key));
         if (!readOnly && !read.contains(name) && !written.containsKey(name)) {
-            fit(read.size() + 1, key.length);
-            keep(KEY_BYTES + KEY_COPIES * (long) key.length);
+            checkBatchLimits(read.size() + 1, key.length);
+            reserve(KEY_BYTES + KEY_COPIES * (long) key.length);
             read.add(name);
             bytes += key.length;
         }
     }
 
-    /** An earlier value of the same key stays in memory for savepoints, but is not part of the batch. */
+    /**
+     * Checks a write against the batch limits, and reserves its memory. An earlier value of the same key no longer
+     * counts towards the batch, but stays reserved, because savepoints keep it in memory.
+     */
     private void countWrite(TableName table, byte[] key, int valueLength) throws IOException {
         requireWritable(table);
         ByteBuffer name = ByteBuffer.wrap(table.indexKey(key));
         int length = key.length + valueLength;
         int more = length - written.getOrDefault(name, 0);
-        fit(written.size() + (written.containsKey(name) ? 0 : 1), more);
-        keep(KEY_BYTES + KEY_COPIES * (long) key.length + valueLength);
+        checkBatchLimits(written.size() + (written.containsKey(name) ? 0 : 1), more);
+        reserve(KEY_BYTES + KEY_COPIES * (long) key.length + valueLength);
         written.put(name, length);
         bytes += more;
     }
@@ -130,7 +139,7 @@ public final class MeteredTx {
         }
     }
 
-    /** As {@link Tx#get}. */
+    /** Reads a key through {@link Tx#get}, and counts it towards the transaction's limits. */
     public @Nullable Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException {
         transaction.check(table, false);
         countRead(table, key);
@@ -138,27 +147,30 @@ public final class MeteredTx {
         return entry == null ? null : counted(entry);
     }
 
-    /** As {@link Tx#lock}, for a key that will be read. */
-    public CompletableFuture<Void> lock(TableName table, byte[] key, Executor threads) throws IOException {
+    /** Locks a key through {@link Tx#lock}, and counts it as read. This requires both read and write permission. */
+    public CompletableFuture<Void> lock(TableName table, byte[] key, Executor executor) throws IOException {
         transaction.check(table, false);
         requireWritable(table);
         countRead(table, key);
-        return transaction.lock(table, key, threads);
+        return transaction.lock(table, key, executor);
     }
 
-    /** Takes the entries of a scan. */
+    /** Receives the entries of a scan, and decides where the scan stops. */
     @FunctionalInterface
     public interface Visitor {
-        /** Returns whether it has taken the entry, and wants another one. */
+        /** Returns true to consume an entry and continue, or false to stop the scan before this entry. */
         boolean take(Entry entry) throws IOException;
     }
 
-    /** As {@link Tx#scan}. Returns the key of the entry that the visitor has not taken, or null at the end. */
+    /**
+     * Passes a range's entries to a visitor in ascending key order, and counts them towards the transaction's limits.
+     * Returns the key of the entry that the visitor declined; null if the scan reached the end of the range.
+     */
     public byte @Nullable [] scan(TableName table, KeyRange range, EntryDetail detail, Visitor visitor)
             throws IOException {
         transaction.check(table, false);
         if (!readOnly) {
-            keep(OWN_BYTES + length(range.from()) + length(range.to()));
+            reserve(OWN_BYTES + length(range.from()) + length(range.to()));
         }
         try (ScanCursor entries = transaction.scan(table, range, detail)) {
             while (entries.next()) {
@@ -175,13 +187,13 @@ public final class MeteredTx {
         return data == null ? 0 : data.length;
     }
 
-    /** As {@link Tx#put}. */
+    /** Buffers a put through {@link Tx#put}, after checking the limits and reserving memory. */
     public void put(TableName table, byte[] key, byte[] value, long expiresAt) throws IOException {
         countWrite(table, key, value.length);
         transaction.put(table, key, value, expiresAt);
     }
 
-    /** As {@link Tx#delete}. */
+    /** Buffers a delete through {@link Tx#delete}, after checking the limits and reserving memory. */
     public void delete(TableName table, byte[] key) throws IOException {
         countWrite(table, key, 0);
         transaction.delete(table, key);

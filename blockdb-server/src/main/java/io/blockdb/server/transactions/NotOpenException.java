@@ -3,7 +3,7 @@ package io.blockdb.server.transactions;
 import io.blockdb.service.ErrorCode;
 import org.jspecify.annotations.Nullable;
 
-/** A transaction has ended, or another request uses it. */
+/** Thrown if a request cannot use a transaction, because it has ended or another request is using it. */
 public final class NotOpenException extends RuntimeException implements ErrorCode.Source {
     private static final long serialVersionUID = 1L;
 
@@ -14,7 +14,9 @@ public final class NotOpenException extends RuntimeException implements ErrorCod
         this.state = state;
     }
 
-    /** {@code committed} or {@code aborted}; null if another request uses the transaction. */
+    /**
+     * Returns how the transaction ended, {@code committed} or {@code aborted}; null if it is in use by another request.
+     */
     public @Nullable String state() {
         return state;
     }

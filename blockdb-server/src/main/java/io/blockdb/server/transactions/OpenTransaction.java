@@ -7,23 +7,28 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction that a client has begun and not ended.
+ * A client's interactive transaction that stays open between requests. It admits one request at a time, and defers an
+ * abort until that request has finished.
  *
- * <p>Threading: any thread. Only the request that has entered may use the transaction.
+ * <p>Threading: thread-safe. Only the request for which {@link #enter} has succeeded may use the underlying
+ * transaction.
  */
 final class OpenTransaction {
     final String id;
 
-    /** The id of the principal that has begun it. */
+    /** The id of the principal that began the transaction. */
     final String author;
 
-    /** {@link Node#openings} when it began. */
+    /**
+     * The value of {@link Node#openings} when the transaction began. A different value means that the database has
+     * since been reopened.
+     */
     final long openings;
 
     final GuardedTx transaction;
     final MeteredTx counted;
 
-    /** Completed when the transaction has ended. */
+    /** Completes when the transaction has ended, which cancels its timeout. */
     final CompletableFuture<Void> end = new CompletableFuture<>();
 
     @GuardedBy("this")
@@ -32,9 +37,12 @@ final class OpenTransaction {
     @GuardedBy("this")
     private boolean committing;
 
-    /** Why the transaction has to be aborted as soon as no request uses it, or null. */
+    /**
+     * The reason for a requested abort, which happens as soon as no request is using the transaction; null if none was
+     * requested.
+     */
     @GuardedBy("this")
-    private @Nullable String doom;
+    private @Nullable String abortReason;
 
     OpenTransaction(String id, String author, long openings, GuardedTx transaction, MeteredTx counted) {
         this.id = id;
@@ -45,12 +53,13 @@ final class OpenTransaction {
     }
 
     /**
-     * Begins a request. Returns false if another one is in progress, or the transaction is to be aborted.
+     * Claims the transaction for a request. Returns false if another request is using it, or an abort has been
+     * requested.
      *
      * @param toCommit whether the request commits the transaction
      */
     synchronized boolean enter(boolean toCommit) {
-        if (busy || doom != null) {
+        if (busy || abortReason != null) {
             return false;
         }
         busy = true;
@@ -58,25 +67,31 @@ final class OpenTransaction {
         return true;
     }
 
-    /** Ends a request. Returns why the caller has to abort the transaction, or null. */
+    /**
+     * Releases the transaction after a request. If an abort was requested in the meantime, returns its reason, and the
+     * caller must perform the abort; otherwise returns null.
+     */
     synchronized @Nullable String leave() {
         committing = false;
-        busy = doom != null;
-        return doom;
+        busy = abortReason != null;
+        return abortReason;
     }
 
-    /** Has the transaction aborted. Returns whether the caller must do it; otherwise the request in progress will. */
+    /**
+     * Requests that the transaction be aborted. Returns true if the caller must perform the abort, and false if the
+     * request in progress or an earlier caller will.
+     */
     synchronized boolean requestAbort(String reason) {
-        if (doom != null) {
+        if (abortReason != null) {
             return false;
         }
-        doom = reason;
+        abortReason = reason;
         boolean free = !busy;
         busy = true;
         return free;
     }
 
-    /** Whether a commit is in progress. Then nobody can say how the transaction will end. */
+    /** Returns whether a commit is in progress, in which case the outcome is still undecided. */
     synchronized boolean isCommitting() {
         return committing;
     }

@@ -39,29 +39,29 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transactions that clients have begun on this server. It aborts those that nobody ends in time, and knows how each
- * has ended. No thread waits for a lock or a commit.
+ * The registry of the interactive transactions that clients have begun on this server. It aborts those that time out,
+ * and reports the outcome of those that have ended. No thread blocks on a lock or a commit.
  *
- * <p>The id of a transaction begins with the name of the server that has it.
+ * <p>A transaction's id begins with the node id of the server that owns it.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class OpenTransactions implements AutoCloseable {
     private static final int OPEN_MAX = 10_000;
 
-    /** How many of the transactions that wrote nothing are remembered after their end. */
+    /** The number of outcomes remembered in memory for transactions that ended without a ledger entry. */
     private static final int ENDED_MAX = 10_000;
 
     private static final int LOCKS_MAX = 1_000;
     private static final int RANDOM_BYTES = 16;
     private static final Pattern ID = Pattern.compile("([!-~]{1,95})~[0-9a-f]{32}");
 
-    /** The end of a transaction whose commit may have succeeded. */
+    /** The abort reason that marks an in-doubt transaction, whose commit may have succeeded. */
     private static final String IN_DOUBT = "it is not known whether it was committed";
 
     private static final int THREADS_MIN = 4;
 
-    /** With shards, a read waits for other members. */
+    /** The minimum pool size in a sharded database, where reads block on other members. */
     private static final int THREADS_FOR_SHARDS = 128;
 
     private static final int IDLE_SECONDS = 10;
@@ -73,7 +73,7 @@ public final class OpenTransactions implements AutoCloseable {
     private final SecureRandom random = new SecureRandom();
     private final Map<String, OpenTransaction> open = new ConcurrentHashMap<>();
 
-    /** How transactions ended that are not in the ledger. */
+    /** The outcomes of recently ended transactions that the ledger does not record, by transaction id. */
     private final Map<String, EndRecord> ended = Collections.synchronizedMap(new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 
@@ -83,31 +83,38 @@ public final class OpenTransactions implements AutoCloseable {
         }
     });
 
-    /** @param reason why it was aborted, which may name a key; an empty text if it only read */
+    /**
+     * The in-memory outcome of a transaction.
+     *
+     * @param author the id of the principal that began the transaction
+     * @param reason why the transaction was aborted, which may name a key; empty if it committed without writing
+     */
     private record EndRecord(String author, String reason) {}
 
     /**
-     * A request in a transaction.
+     * The work of one request inside an open transaction.
      *
-     * @param <T> its result
+     * @param <T> the type of its result
      */
     @FunctionalInterface
     public interface Work<T> {
-        /** Starts it. The transaction is free for the next request when the future completes. */
+        /**
+         * Starts the work. The transaction becomes available to the next request when the returned future completes.
+         */
         CompletableFuture<T> in(MeteredTx transaction) throws IOException;
     }
 
-    /** No transactions so far. */
+    /** Creates an empty registry with its own thread pool. */
     public OpenTransactions(Node node, ServerConfig config, MemoryBudget memory) {
         this.node = node;
         this.config = config;
         this.memory = memory;
-        int most = Math.max(
+        int poolSize = Math.max(
                 node.shards() == null ? THREADS_MIN : THREADS_FOR_SHARDS,
                 2 * Runtime.getRuntime().availableProcessors());
         this.threads = new ThreadPoolExecutor(
-                most,
-                most,
+                poolSize,
+                poolSize,
                 IDLE_SECONDS,
                 TimeUnit.SECONDS,
                 new LinkedBlockingQueue<>(),
@@ -115,26 +122,28 @@ public final class OpenTransactions implements AutoCloseable {
         threads.allowCoreThreadTimeOut(true);
     }
 
-    /** Runs what reads from the disk or waits for other members. */
+    /** Returns the executor for transaction work that reads from disk or blocks on other members. */
     public Executor threads() {
         return threads;
     }
 
-    /** The name of the server that has a transaction; null if the text is no id of one. */
+    /** Returns the node id of the server that owns a transaction; null if the string is not a transaction id. */
     public static @Nullable String holder(String id) {
         Matcher parts = ID.matcher(id);
         return parts.matches() ? parts.group(1) : null;
     }
 
-    /** The refusal of an id that the caller has no transaction with. */
+    /** Returns the error for a transaction id that does not exist or belongs to another caller. */
     public static StoreException unknown(String id) {
         return new StoreException(ErrorCode.NOT_FOUND, "there is no transaction '" + id + "'");
     }
 
     /**
-     * Begins a transaction, and completes with its id. It is aborted after a while.
+     * Begins a transaction, and completes with its id. The transaction is aborted if it is still open after
+     * {@code timeout}.
      *
-     * @param nonce the hex digits that the id ends with, or none. They let a client tell its commit from an earlier one
+     * @param nonce client-chosen hex digits with which the id ends, or an empty string. They let a client distinguish
+     *     its own commit from an earlier one
      */
     public CompletableFuture<String> begin(
             AccessGuard guard, Duration timeout, boolean readOnly, String nonce, Author onBehalfOf) {
@@ -178,13 +187,13 @@ public final class OpenTransactions implements AutoCloseable {
                 .copy()
                 .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(late -> {
-                    boolean unusedAnswer =
+                    boolean unusedResult =
                             tryAbort(added, "it was not ended within " + timeout.toSeconds() + " seconds");
                     return null;
                 });
     }
 
-    /** Does a request in a transaction. A deadlock aborts the transaction. */
+    /** Runs a request inside an open transaction. If the request fails with a deadlock, the transaction is aborted. */
     public <T> CompletableFuture<T> inside(AccessGuard guard, String id, Work<T> work) {
         return Task.later(threads, () -> enter(guard, id, false))
                 .thenCompose(held -> Task.start(() -> work.in(held.counted)).whenComplete((result, failure) -> {
@@ -195,7 +204,7 @@ public final class OpenTransactions implements AutoCloseable {
                 }));
     }
 
-    /** The transaction, for this request alone. */
+    /** Claims an open transaction exclusively for the current request. Throws if it has ended or is in use. */
     private OpenTransaction enter(AccessGuard guard, String id, boolean toCommit) throws IOException {
         OpenTransaction held = open(guard, id);
         if (held == null) {
@@ -209,9 +218,12 @@ public final class OpenTransactions implements AutoCloseable {
         return held;
     }
 
-    /** The transaction if it is open, or null. */
+    /**
+     * Returns a transaction that is open on this server, after checking that the caller owns it or is an admin. Returns
+     * null if it is not open, and first aborts it if the database has been reopened.
+     */
     private @Nullable OpenTransaction open(AccessGuard guard, String id) throws IOException {
-        BlockDb unused = node.database(); // Without one, nothing can be said.
+        BlockDb unused = node.database(); // Throws if no database is open.
         OpenTransaction held = open.get(id);
         if (held == null) {
             return null;
@@ -231,38 +243,46 @@ public final class OpenTransactions implements AutoCloseable {
         }
     }
 
-    /** How a transaction has ended; empty while it is open here. If that is not certain, it is aborted now. */
+    /**
+     * Completes with a transaction's outcome, or empty while it is open on this server. If the outcome is uncertain,
+     * this settles it by recording an abort, unless the transaction has committed.
+     */
     public CompletableFuture<Optional<TransactionEnd>> state(AccessGuard guard, String id) {
         return Task.later(threads, () -> open(guard, id) == null ? Optional.of(end(guard, id)) : Optional.empty());
     }
 
-    /** As {@link #state}, for a transaction of another server, which does not answer. */
+    /**
+     * Completes with the outcome of a transaction whose server does not respond. An uncertain outcome is settled as in
+     * {@link #state}.
+     */
     public CompletableFuture<TransactionEnd> lost(AccessGuard guard, String id) {
         return Task.later(threads, () -> end(guard, id));
     }
 
     private TransactionEnd end(AccessGuard guard, String id) throws IOException {
-        EndRecord fate = ended.get(id);
-        if (fate != null) {
-            checkOwner(guard, fate.author, id);
+        EndRecord remembered = ended.get(id);
+        if (remembered != null) {
+            checkOwner(guard, remembered.author, id);
         }
-        if (fate != null && !fate.reason.equals(IN_DOUBT)) {
-            return TransactionEnd.without(fate.reason);
+        if (remembered != null && !remembered.reason.equals(IN_DOUBT)) {
+            return TransactionEnd.without(remembered.reason);
         }
         GuardedStore store = guard.store();
-        boolean alone = fate == null && node.shards() == null && node.clusterRole() == null;
-        String reason = alone
+        boolean unknownOnStandalone = remembered == null && node.shards() == null && node.clusterRole() == null;
+        String reason = unknownOnStandalone
                 ? "its id is unknown to this server: the server was restarted, or the id is wrong"
-                : fate == null ? "the server that had it was restarted or does not answer" : fate.reason;
-        // A caller who may not write has no commit under way, and must not make the ledger grow.
-        if (alone || !Task.await(guard.confirm(Consistency.LINEARIZABLE, 0)).mayWriteAny()) {
+                : remembered == null ? "the server that had it was restarted or does not answer" : remembered.reason;
+        // Only look up the outcome if no commit can be in flight. A caller without write permission has none, and must
+        // not add abort entries to the ledger.
+        if (unknownOnStandalone
+                || !Task.await(guard.confirm(Consistency.LINEARIZABLE, 0)).mayWriteAny()) {
             HostedStore.EndedTransaction known = store.outcome(id);
             return known == null ? TransactionEnd.without(reason) : TransactionEnd.of(known);
         }
         return TransactionEnd.of(store.abort(id, reason));
     }
 
-    /** Commits a transaction. A repeated commit gets the same answer. */
+    /** Commits a transaction. This is idempotent: a repeated commit gets the same result. */
     public CompletableFuture<TransactionEnd> commit(AccessGuard guard, String id) {
         return Task.startIn(threads, () -> {
             if (open(guard, id) != null) {
@@ -281,7 +301,7 @@ public final class OpenTransactions implements AutoCloseable {
         try {
             committed = held.transaction.commit(List.of(), threads);
         } catch (IOException | RuntimeException e) {
-            // Nothing was tried, so the client can repeat the request.
+            // The commit was not attempted, so keep the transaction open for the client to retry.
             leave(held);
             throw e;
         }
@@ -300,7 +320,7 @@ public final class OpenTransactions implements AutoCloseable {
         return recorded ? null : "its commit failed: " + failure.getMessage();
     }
 
-    /** Rolls a transaction back. That can be repeated. */
+    /** Rolls back a transaction. This is idempotent, but fails if the transaction has committed or is committing. */
     public CompletableFuture<TransactionEnd> rollback(AccessGuard guard, String id) {
         return Task.later(threads, () -> {
             OpenTransaction held = open(guard, id);
@@ -315,7 +335,7 @@ public final class OpenTransactions implements AutoCloseable {
         });
     }
 
-    /** What the transactions of this server have locked, and what they wait for. */
+    /** Returns the locks that this server's transactions hold or wait for. Requires the admin role. */
     public List<LockInfo> locks(AccessGuard guard) throws IOException {
         guard.now().requireAdmin();
         return node.database().transactions().locks(LOCKS_MAX);
@@ -329,8 +349,8 @@ public final class OpenTransactions implements AutoCloseable {
     }
 
     /**
-     * Aborts a transaction now, or when the request in progress is over. Returns false if that request is a commit,
-     * which may still succeed.
+     * Aborts a transaction immediately, or once the request in progress has finished. Returns false if that request is
+     * a commit, which may still succeed.
      */
     private boolean tryAbort(OpenTransaction held, String reason) {
         if (held.requestAbort(reason)) {
@@ -340,7 +360,7 @@ public final class OpenTransactions implements AutoCloseable {
         return !held.isCommitting();
     }
 
-    /** Ends a request, and aborts the transaction if it has to be. */
+    /** Releases a transaction after a request, and performs any abort that was requested in the meantime. */
     private void leave(OpenTransaction held) {
         held.counted.endRequest();
         String reason = held.leave();
@@ -350,7 +370,11 @@ public final class OpenTransactions implements AutoCloseable {
         }
     }
 
-    /** @param reason as in {@link EndRecord}; null if the ledger says how the transaction has ended */
+    /**
+     * Removes an ended transaction from the registry, and releases its memory.
+     *
+     * @param reason the outcome to remember, as in {@link EndRecord}; null if the ledger records the outcome
+     */
     private void forget(OpenTransaction held, @Nullable String reason) {
         if (reason != null) {
             ended.put(held.id, new EndRecord(held.author, reason));
@@ -361,7 +385,7 @@ public final class OpenTransactions implements AutoCloseable {
         }
     }
 
-    /** Aborts all transactions, because the server stops. */
+    /** Aborts all open transactions, and shuts down the thread pool. Called when the server stops. */
     @Override
     public void close() {
         for (OpenTransaction each : open.values()) {

@@ -8,17 +8,21 @@ import io.blockdb.service.WriteResult;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a transaction has ended.
+ * The outcome of a transaction, with the ledger entry that records it, if there is one.
  *
- * @param committed whether it was committed
- * @param reason why it was aborted
- * @param place the block of the entry that says so; null if there is none
- * @param sequence the sequence of that entry
- * @param ledger the id of its ledger
+ * @param committed whether the transaction committed
+ * @param reason why the transaction was aborted; empty if it committed
+ * @param place the block of the outcome entry; null if there is no such entry
+ * @param sequence the sequence of the outcome entry; -1 if there is none
+ * @param ledger the id of that entry's ledger, in hex; empty if there is none
  */
 public record TransactionEnd(
         boolean committed, String reason, @Nullable BlockRef place, long sequence, String ledger) {
-    /** @param reason why it was aborted, or an empty text if it was committed without a write */
+    /**
+     * Returns an outcome that has no ledger entry.
+     *
+     * @param reason why the transaction was aborted; empty if it committed without writing
+     */
     static TransactionEnd without(String reason) {
         return new TransactionEnd(reason.isEmpty(), reason, null, -1, "");
     }
@@ -35,7 +39,7 @@ public record TransactionEnd(
                 true, "", BlockRef.of(commit), commit.sequence() + commit.entries() - 1, written.ledger());
     }
 
-    /** The refusal of a request that needs the transaction open. */
+    /** Returns the exception for a request that needs this transaction to be still open. */
     public NotOpenException refusal() {
         return committed
                 ? new NotOpenException("committed", "the transaction was already committed")

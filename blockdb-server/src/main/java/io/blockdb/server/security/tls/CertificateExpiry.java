@@ -11,18 +11,21 @@ import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * When the first of the certificates of a file expires.
+ * The earliest expiry among the certificates in one file.
  *
  * @param setting the setting that names the file
- * @param file where the certificates were read
- * @param end the last moment at which all are valid
- * @param warnFrom when that end is near
+ * @param file the file from which the certificates were read
+ * @param end the last instant at which all of the certificates are valid
+ * @param warnFrom the time after which the server warns of the expiry
  */
 public record CertificateExpiry(String setting, Path file, Instant end, Instant warnFrom) {
-    /** The warning begins at most this long before the end. */
+    /** The longest time before a certificate's expiry at which warnings begin. */
     private static final Duration NOTICE_MAX = Duration.ofDays(30);
 
-    /** A file may have a renewed certificate beside the former one. Then the renewed one counts. */
+    /**
+     * Returns the earliest expiry among a file's certificates. Of several certificates for the same public key, only
+     * the one that expires last counts, because a file may hold a renewed certificate beside the old one.
+     */
     static CertificateExpiry of(String setting, Path file, List<X509Certificate> certificates) {
         Comparator<CertificateExpiry> byEnd = Comparator.comparing(CertificateExpiry::end);
         var newest = certificates.stream()
@@ -33,7 +36,10 @@ public record CertificateExpiry(String setting, Path file, Instant end, Instant 
         return Collections.min(newest.values(), byEnd);
     }
 
-    /** Tools usually renew when a third of the lifetime is left. So in the last quarter, a renewal has failed. */
+    /**
+     * Returns one certificate's expiry, with warnings in the last quarter of its lifetime, up to {@link #NOTICE_MAX}.
+     * Tools usually renew when a third is left, so reaching the last quarter means that renewal has failed.
+     */
     private static CertificateExpiry of(String setting, Path file, X509Certificate certificate) {
         Instant end = certificate.getNotAfter().toInstant();
         Duration quarter =
@@ -42,7 +48,7 @@ public record CertificateExpiry(String setting, Path file, Instant end, Instant 
                 setting, file, end, end.minus(quarter.compareTo(NOTICE_MAX) < 0 ? quarter : NOTICE_MAX));
     }
 
-    /** A sentence for each file whose end is near or past. */
+    /** Returns a warning for each file with a certificate that has expired or soon will. */
     public static List<String> warnings(List<CertificateExpiry> files, Instant now) {
         return files.stream()
                 .filter(each -> now.isAfter(each.warnFrom))

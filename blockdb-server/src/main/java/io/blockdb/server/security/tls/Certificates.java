@@ -29,18 +29,20 @@ import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server's certificate and key, and the authorities that issue client certificates, as read from their files.
+ * The server's TLS certificate and private key, and the certificate authorities for client certificates, as loaded from
+ * their PEM files.
  *
  * <p>Threading: immutable.
  */
 public final class Certificates {
-    /** The enabled protocol versions. */
+    /** The enabled TLS protocol versions. */
     public static final List<String> PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
 
-    /** How often a server looks for renewed files. */
+    /** How often a server checks its certificate files for renewals. */
     public static final Duration RELOAD_INTERVAL = Duration.ofSeconds(2);
 
-    private static final String UNLOCK = "set tls.key_password_file, or BLOCKDB_TLS_KEY_PASSWORD, to its password";
+    private static final String PASSWORD_HINT =
+            "set tls.key_password_file, or BLOCKDB_TLS_KEY_PASSWORD, to its password";
 
     private final SSLContext context;
     private final ServerConfig config;
@@ -64,12 +66,12 @@ public final class Certificates {
     }
 
     /**
-     * What the files for the connections between members hold.
+     * The key and certificates for mutual TLS between cluster members.
      *
-     * @param key this member's key
-     * @param chain its certificate, and those of intermediate authorities
-     * @param authorities whom it trusts
-     * @param expiries of the chain, and of the authorities
+     * @param key this member's private key
+     * @param chain this member's certificate, followed by those of intermediate authorities
+     * @param authorities the certificate authorities that this member trusts
+     * @param expiries the earliest expiry in the chain, and among the authorities
      */
     public record OfMember(
             PrivateKey key,
@@ -77,7 +79,10 @@ public final class Certificates {
             List<X509Certificate> authorities,
             List<CertificateExpiry> expiries) {}
 
-    /** A chain and the trusted authorities. A key can change only with its certificate, so these show each renewal. */
+    /**
+     * A certificate chain and the trusted authorities, with the PEM files that they came from. A private key can change
+     * only together with its certificate, so comparing these detects every renewal.
+     */
     private record PublicFiles(List<X509Certificate> chain, List<X509Certificate> authorities, List<PemFile> sources) {
         static PublicFiles read(ServerConfig config, Setting<Optional<Path>> own, Setting<Optional<Path>> trusted)
                 throws IOException {
@@ -91,9 +96,10 @@ public final class Certificates {
         }
 
         /**
-         * Whether these differ from the certificates in use.
+         * Returns whether these certificates differ from those in use.
          *
-         * @throws TlsException if they do, and a file is only half written. It could lack an intermediate certificate
+         * @throws TlsException if they differ and a file is only partly written, so that it could lack an intermediate
+         *     certificate
          */
         boolean differFrom(List<X509Certificate> chainInUse, List<X509Certificate> authoritiesInUse)
                 throws TlsException {
@@ -108,10 +114,10 @@ public final class Certificates {
     }
 
     /**
-     * Reads the files.
+     * Loads the certificate, key and client authorities that the configuration names.
      *
-     * @param now the current time, to check the validity of certificates
-     * @return null if TLS is off
+     * @param now the current time, for checking the certificate's validity
+     * @return null if TLS is disabled
      * @throws TlsException if a file cannot be used
      * @throws IOException if a file cannot be read
      */
@@ -124,10 +130,11 @@ public final class Certificates {
     }
 
     /**
-     * Reads the same files again. It compares their content, because a swap of links need not change a time or a size.
+     * Reloads the files, and returns the new certificates if they have changed. Contents are compared, because swapping
+     * symbolic links need not change a modification time or a size.
      *
      * @return null if no certificate has changed
-     * @throws TlsException if the new files are incomplete, do not belong together, or are not valid now
+     * @throws TlsException if the new files are incomplete, do not match each other, or are not currently valid
      */
     public @Nullable Certificates renewed(Instant now) throws IOException {
         PublicFiles found = PublicFiles.read(config, TlsSettings.CERTIFICATE, TlsSettings.CLIENT_CA);
@@ -153,7 +160,7 @@ public final class Certificates {
         PrivateKey key = named(
                 "tls.key",
                 () -> PrivateKeyFile.read(
-                        keyFile, password, UNLOCK, chain.get(0).getPublicKey()));
+                        keyFile, password, PASSWORD_HINT, chain.get(0).getPublicKey()));
         List<String> warnings = new ArrayList<>();
         List<CertificateExpiry> expiries =
                 new ArrayList<>(List.of(CertificateExpiry.of("tls.certificate", certificateFile, chain)));
@@ -183,10 +190,11 @@ public final class Certificates {
     }
 
     /**
-     * Reads the files for the connections between the members of a cluster.
+     * Loads the key and certificates for mutual TLS between cluster members.
      *
-     * @param inUse what was read before, or null. It is the result if no certificate has changed
-     * @throws TlsException if a file cannot be used, or if the other members would refuse the certificate
+     * @param inUse the result of the previous call, which is returned again if no certificate has changed; null for the
+     *     first call
+     * @throws TlsException if a file cannot be used, or if the other members would reject the certificate
      */
     public static OfMember readMember(ServerConfig config, @Nullable OfMember inUse) throws IOException {
         Path certificateFile = config.get(ClusterSettings.CERTIFICATE).orElseThrow();
@@ -202,11 +210,11 @@ public final class Certificates {
         PrivateKey key = named(
                 "cluster.key",
                 () -> PrivateKeyFile.read(
-                        keyFile, password, UNLOCK, chain.get(0).getPublicKey()));
+                        keyFile, password, PASSWORD_HINT, chain.get(0).getPublicKey()));
         try {
             X509TrustManager trust = (X509TrustManager) TlsStores.trustManagers(authorities)[0];
             X509Certificate[] own = chain.toArray(new X509Certificate[0]);
-            // TLS 1.3 has no name for the key exchange.
+            // The authType argument names the key exchange, which has no name in TLS 1.3.
             trust.checkClientTrusted(own, "UNKNOWN");
             trust.checkServerTrusted(own, "UNKNOWN");
             return new OfMember(
@@ -229,7 +237,7 @@ public final class Certificates {
         T read() throws IOException;
     }
 
-    /** Reads a file. An error message names the setting that the file comes from. */
+    /** Runs a loader, and prefixes any plain I/O error with the name of the setting that specifies the file. */
     private static <T> T named(String setting, Loader<T> loader) throws IOException {
         try {
             return loader.read();
@@ -246,7 +254,7 @@ public final class Certificates {
         return given != null || file == null ? given : named("tls.key_password_file", () -> password(file));
     }
 
-    /** Reads the password from a file, without the line end. */
+    /** Reads a one-line password from a file, without the trailing line break. */
     private static String password(Path file) throws IOException {
         String password = ConfigTextDecoder.decode(Files.readAllBytes(file)).replaceFirst("\\R\\z", "");
         if (password.isEmpty() || password.lines().count() > 1) {
@@ -260,33 +268,38 @@ public final class Certificates {
                 && Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ);
     }
 
-    /** The context for creating connections. */
+    /** Returns the TLS context for accepting client connections. */
     public SSLContext context() {
         return context;
     }
 
-    /** Whether clients present a certificate. */
+    /** Returns the configured requirement for client certificates. */
     public ClientAuth clientAuth() {
         return config.get(TlsSettings.CLIENT_AUTH);
     }
 
-    /** The certificate's subject and expiry time. */
+    /** Returns the server certificate's subject and expiry time, for display. */
     public String description() {
         return certificate.getSubjectX500Principal().getName() + ", valid until "
                 + certificate.getNotAfter().toInstant();
     }
 
-    /** When the certificate expires. */
+    /** Returns when the server's own certificate expires. */
     public Instant expiresAt() {
         return certificate.getNotAfter().toInstant();
     }
 
-    /** Of the certificate with its chain, and of the authorities for clients. */
+    /**
+     * Returns the earliest expiry in the server's certificate chain and, if configured, among the authorities for
+     * client certificates.
+     */
     public List<CertificateExpiry> expiries() {
         return expiries;
     }
 
-    /** Warnings for the operator, one sentence each. */
+    /**
+     * Returns warnings for the operator about expiring certificates and questionable TLS settings, one sentence each.
+     */
     public List<String> warnings(Instant now) {
         return Stream.concat(CertificateExpiry.warnings(expiries, now).stream(), warnings.stream())
                 .toList();

@@ -18,84 +18,104 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory or a server, in bytes. Each method fails with a {@link LedgerException}.
+ * The byte-level access to BlockDB that {@link Records} and the outbox relay use, implemented for an embedded database
+ * and for a server. All methods report failures as a {@link LedgerException}.
  *
- * <p>Threading: any thread.
+ * <p>Implementations are thread-safe.
  */
 interface Backend {
-    /** A record that is not absent. Its value is null if it was erased. */
+    /** A record that exists, being neither deleted nor expired. Its value is null if it was erased. */
     record Found(byte @Nullable [] value) {}
 
     /**
-     * A page of a history, the newest first. Unless it is the last, it has the first version of the next page, and its
-     * cursor.
+     * One page of a record's history.
+     *
+     * @param versions the page's versions, newest first
+     * @param older the first version of the next page, needed to compute the changes of this page's last version; null
+     *     on the last page
+     * @param cursor the cursor for the next page; null on the last page
      */
     record Revisions(
             List<StoredVersion> versions,
             @Nullable StoredVersion older,
             @Nullable String cursor) {}
 
-    /** A table that was created, and that the caller may use. */
+    /** Returns a table's properties, or empty unless the table was explicitly created and the caller may use it. */
     Optional<TableInfo> table(String name);
 
-    /** The period after which a table's values are erased; zero for never. */
+    /** Returns the age at which a table's values are erased automatically; zero means never. */
     Duration eraseAfter(String table);
 
     void create(Table table);
 
-    /** Writes all or nothing, and returns the sequence of the first write. Call {@link #requireTables} first. */
+    /** Commits writes atomically, and returns the sequence number of the first. Call {@link #requireTables} first. */
     long write(List<Write> writes, Author author);
 
     /**
-     * Writes these batches together, and returns how many of the first ones are committed; others may be too. That is
-     * none where it would save nothing, or could not be verified. Each batch must end with the put of a key that it
-     * expects to be absent.
+     * Writes several batches in bulk, and returns how many leading batches are known to be committed. Later ones may
+     * have committed too. Returns 0 without writing if the server lacks bulk writes, or if writes must be verified.
+     * Each batch must end with the put of a key that it expects to be absent, which makes it safe to resend.
      */
     int writeSome(List<SourceTransaction> batches);
 
     Optional<Found> find(Key key);
 
-    /** Those of some distinct keys' records that are not absent. They are not verified. */
+    /**
+     * Reads the records for a list of distinct keys, omitting absent ones. The results are never verified against
+     * proofs.
+     */
     Map<Key, StoredRecord> findAll(List<Key> keys);
 
     /**
-     * The records of a table that follow a key, or else the first ones, in the order of their keys. They are not
-     * verified.
+     * Reads up to {@code limit} records of a table in key order, starting after a key, or at the first key if that is
+     * null. The results are never verified against proofs.
      */
     Map<Key, StoredRecord> next(String table, @Nullable Key after, int limit);
 
-    /** The values of the highest keys that begin with a prefix, the highest first. They are not verified. */
+    /**
+     * Reads up to {@code limit} records with the highest keys that begin with a prefix, highest first. The results are
+     * never verified against proofs.
+     */
     Map<Key, Found> last(Key prefix, int limit);
 
-    /** The number of shards; 1 for a single ledger. */
+    /** Returns the number of shards, which is 1 for a database without shards. */
     int shards();
 
     /**
-     * The public key in the first block of shard 0. Every copy of the database has it, however old, and no other
-     * database does.
+     * Returns the public key in the first block of shard 0. It identifies the database: every copy has it, however old,
+     * and no other database does.
      */
     VerifierKey firstKey();
 
     Revisions history(Key key, int size, @Nullable String cursor);
 
-    /** @param sequence null for the newest entry */
+    /**
+     * Returns the receipt of one of a key's entries, or empty if there is no such entry.
+     *
+     * @param sequence the entry's sequence number; null for the newest entry
+     */
     Optional<Receipt> receipt(Key key, @Nullable Long sequence);
 
     /**
-     * Makes sure that these distinct keys of one table will survive a power failure. Returns the one that each shard
-     * has written last, or nothing if any key is missing.
+     * Makes the entries of the given keys durable, so that they survive a power failure.
+     *
+     * @param keys distinct keys of one table, at least one
+     * @return the most recently written of these keys in each shard; empty if any of the keys is absent
      */
     List<Key> sync(List<Key> keys);
 
     /**
-     * Whether a confirmed write may be lost while a later one of this program survives, as far as the last
-     * {@link #sync} has seen.
+     * Returns whether the database may lose an acknowledged write and yet keep a later one from this process, as a
+     * server that syncs periodically can across a power failure. Based on the settings seen by the last {@link #sync}.
      */
     boolean mayLoseWrites();
 
     void close();
 
-    /** Asks first, because a server lets only an admin create a table, even one that exists. */
+    /**
+     * Creates a table unless it already exists with the same properties. Checks first, because a server requires the
+     * admin role for a create request even if the table exists.
+     */
     default void createIfMissing(Table table) {
         TableInfo wanted = new TableInfo(
                 TableName.of(table.name()), TablePolicy.valueOf(table.policy().name()), table.erasable(), true);
@@ -104,7 +124,10 @@ interface Backend {
         }
     }
 
-    /** The database would create a missing table by itself, write-once and not erasable. */
+    /**
+     * Throws unless all tables of the writes were explicitly created. Otherwise the database would create them
+     * implicitly, as write-once and not erasable.
+     */
     default void requireTables(List<Write> writes) {
         writes.stream().map(write -> write.key().table()).distinct().forEach(this::requireTable);
     }
@@ -119,7 +142,10 @@ interface Backend {
                         null));
     }
 
-    /** Fails unless a table can keep a record for each row of an SQL table. */
+    /**
+     * Throws unless a table can hold a record for each row of an SQL table: it must exist, be versioned, and not erase
+     * values by age.
+     */
     default void requireTableForRows(String name) {
         TablePolicy policy = requireTable(name).policy();
         if (policy != TablePolicy.VERSIONED) {
@@ -138,7 +164,7 @@ interface Backend {
         }
     }
 
-    /** The lowest key that follows another, or the lowest of all. */
+    /** Returns the smallest key that sorts after the given one, or the smallest possible key if that is null. */
     static byte[] successor(@Nullable Key key) {
         return key == null ? new byte[1] : Arrays.copyOf(key.bytes(), key.bytes().length + 1);
     }

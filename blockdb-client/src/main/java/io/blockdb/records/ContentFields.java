@@ -10,8 +10,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A JSON object in an outbox row. A field that is missing or has another type gives an
- * {@link IllegalArgumentException}.
+ * Typed access to the fields of a JSON object in an outbox row. A required field that is missing or has the wrong type
+ * causes an {@link IllegalArgumentException}.
  */
 record ContentFields(Map<?, ?> fields) {
     boolean has(String name) {
@@ -49,7 +49,7 @@ record ContentFields(Map<?, ?> fields) {
                 .toList();
     }
 
-    /** An object whose fields are all texts. */
+    /** Returns a nested object whose values are all strings, as a map. */
     Map<String, String> texts(String name) {
         Map<?, ?> object = as(Map.class, fields.get(name));
         Map<String, String> texts = new HashMap<>();

@@ -35,9 +35,12 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A database in this process. The cursor of a history is the sequence at which it goes on. */
+/**
+ * The {@link Backend} for a database embedded in this process. Its history cursors are the sequence number at which the
+ * next page starts, in decimal.
+ */
 record EmbeddedBackend(BlockDb db) implements Backend {
-    /** As on a server. */
+    /** The size limit of a history page, in bytes. It matches the default of a server. */
     private static final int PAGE_BYTES = 8 << 20;
 
     static EmbeddedBackend open(Path directory) {
@@ -86,7 +89,10 @@ record EmbeddedBackend(BlockDb db) implements Backend {
         }
     }
 
-    /** The batches queue up together, so they share blocks and syncs without a thread for each. */
+    /**
+     * Submits all batches asynchronously and then waits, so that group commit gives them shared blocks and fsyncs
+     * without a thread for each.
+     */
     @Override
     public int writeSome(List<SourceTransaction> batches) {
         return call(() -> {
@@ -234,7 +240,10 @@ record EmbeddedBackend(BlockDb db) implements Backend {
         });
     }
 
-    /** A power failure ends this program too. */
+    /**
+     * Returns false, because a power failure that loses writes also ends this process, which therefore cannot write
+     * later ones.
+     */
     @Override
     public boolean mayLoseWrites() {
         return false;

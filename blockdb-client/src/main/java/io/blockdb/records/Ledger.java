@@ -12,7 +12,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A database whose tables hold objects. It behaves the same in a directory and on a server.
+ * The entry point for storing Java objects and their history in BlockDB. It behaves the same with an embedded database
+ * and with a server.
  *
  * <pre>{@code
  * try (Ledger ledger = Ledger.open(Path.of("data")).withUser(() -> "ann")) {
@@ -23,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>A call that fails throws a {@link LedgerException}. An invalid argument, such as an empty key, gives an {@link
- * IllegalArgumentException}, and a closed ledger an {@link IllegalStateException}.
+ * <p>A failed call throws a {@link LedgerException}. An invalid argument, such as an empty key, causes an
+ * {@link IllegalArgumentException}, and using a closed ledger an {@link IllegalStateException}.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 public final class Ledger implements AutoCloseable {
     private final Backend backend;
@@ -37,57 +38,66 @@ public final class Ledger implements AutoCloseable {
         this.user = user;
     }
 
-    /** Opens the database in a directory, and creates it if there is none. Only one process at a time can do that. */
+    /**
+     * Opens an embedded database in a directory, with default options, and creates it if there is none. Only one
+     * process at a time can have a directory open.
+     */
     public static Ledger open(Path directory) {
         return new Ledger(EmbeddedBackend.open(directory), () -> "");
     }
 
-    /** Uses an embedded database. {@link #close} closes it. */
+    /** Returns a ledger that uses an open embedded database. {@link #close} closes that database. */
     public static Ledger of(BlockDb db) {
         return new Ledger(new EmbeddedBackend(Objects.requireNonNull(db, "db")), () -> "");
     }
 
     /**
-     * Uses a server. {@link #close} closes the client. If the client has verifier keys, all reads and writes of records
-     * are {@linkplain BlockDbClient#verified verified}. That proves each version, but not that the server has shown
-     * all.
+     * Returns a ledger that uses a server through a client. {@link #close} closes that client. If the client has
+     * verifier keys, all reads and writes of records are {@linkplain BlockDbClient#verified verified}. That proves each
+     * returned version, but not that the server has omitted none.
      */
     public static Ledger of(BlockDbClient client) {
         return new Ledger(new RemoteBackend(client), () -> "");
     }
 
     /**
-     * Returns a ledger on the same database that records a user with each write. This one does not change.
+     * Returns a ledger on the same database that records an end user with each write. This ledger is unchanged.
      *
-     * @param user is asked at each write, in the caller's thread. Null or an empty text names nobody. Any login name
-     *     works, as in {@link Author#endUserOf}. It can never be erased, so prefer an id
+     * @param user supplies the current user, and is called on the writing thread for each write. Null or an empty
+     *     string means no user. Any login name is accepted, and escaped by {@link Author#endUserOf} if necessary. A
+     *     recorded user can never be erased, so prefer an id to a name
      */
     public Ledger withUser(Supplier<? extends @Nullable String> user) {
         return new Ledger(backend, Objects.requireNonNull(user, "user"));
     }
 
     /**
-     * Creates a table that is versioned and erasable. On a server, only an admin may do that. If such a table exists,
-     * the call does nothing and needs no admin. It is refused if the table exists with other properties.
+     * Creates a versioned, erasable table, which on a server requires the admin role. If such a table already exists,
+     * does nothing and requires no admin role.
+     *
+     * @throws LedgerException with {@link LedgerException.Reason#REFUSED} if the table exists with other properties, or
+     *     the caller may not create it
      */
     public void createTable(String name) {
         backend.createIfMissing(new Table(name, Table.Policy.VERSIONED, true));
     }
 
     /**
-     * Returns the records of a table. This neither creates the table nor asks the database.
+     * Returns typed access to the records of a table. Neither creates the table nor contacts the database.
      *
-     * @param encoder turns an object into its value. Only JSON objects have fields that a history can compare
-     * @param decoder does the reverse. It must also read the values that older versions of your program wrote
+     * @param encoder converts an object to the bytes to store. A history can report changed fields only if these are a
+     *     JSON object
+     * @param decoder converts stored bytes back to an object. It must also read the values that older versions of your
+     *     program wrote
      */
     public <T> Records<T> records(String table, Converter<T, byte[]> encoder, Converter<byte[], T> decoder) {
         return new Records<>(this, TableName.of(table).toString(), encoder, decoder);
     }
 
     /**
-     * Carries out all of the writes or none, under the user of this ledger. Without any write it does nothing.
+     * Commits writes atomically, recording this ledger's current user. Does nothing if {@code writes} is empty.
      *
-     * @throws IllegalArgumentException if a write is to the records of another database
+     * @throws IllegalArgumentException if a write is for the {@link Records} of another database
      */
     public void write(Writes writes) {
         List<Write> all = writes.to(backend);
@@ -96,7 +106,7 @@ public final class Ledger implements AutoCloseable {
         }
     }
 
-    /** Returns the sequence of the first write. */
+    /** Commits writes atomically under the current user, and returns the sequence number of the first. */
     long commit(List<Write> writes) {
         backend.requireTables(writes);
         return backend.write(writes, author());
@@ -111,7 +121,7 @@ public final class Ledger implements AutoCloseable {
         return backend;
     }
 
-    /** Closes the database or the client, also for the ledgers that share it through {@link #withUser}. */
+    /** Closes the underlying database or client, and with it every ledger that shares it through {@link #withUser}. */
     @Override
     public void close() {
         backend.close();

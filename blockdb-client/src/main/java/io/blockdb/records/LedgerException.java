@@ -2,35 +2,50 @@ package io.blockdb.records;
 
 import org.jspecify.annotations.Nullable;
 
-/** A call has failed. The reason is the same for a directory and a server. The cause has the details of either. */
+/**
+ * Thrown if a call to a {@link Ledger}, its {@link Records} or an {@link Outbox} fails. The {@link #reason} is the same
+ * for an embedded database and a server. The cause, if there is one, is the underlying exception.
+ */
 public final class LedgerException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** Why a call has failed. Nothing was written, except perhaps with {@link #OUTCOME_UNKNOWN}. */
+    /** Why a call failed. Nothing was written, unless the reason is {@link #OUTCOME_UNKNOWN}. */
     public enum Reason {
-        /** The record does not have the expected version. Read it, and decide again. */
+        /**
+         * A conditional write found that the record does not have the expected version. Read the record again before
+         * retrying.
+         */
         CONFLICT,
-        /** A rule, a limit, a missing right or a missing table forbids the call. Repeating it does not help. */
+        /**
+         * The call was rejected, for example because it violates a constraint or limit, or because a permission or
+         * table is missing. Retrying does not help.
+         */
         REFUSED,
-        /** The database cannot do it now: for example, no server answers, the disk is full, or a file is damaged. */
+        /**
+         * The database cannot serve the call at present, for example because no server responds, the disk is full, or a
+         * file is corrupt.
+         */
         UNAVAILABLE,
-        /** The write may have happened, or the server has confirmed it without a valid proof. Read the record. */
+        /**
+         * The write may or may not have committed, or the server acknowledged it without a valid proof. Read the record
+         * to find out.
+         */
         OUTCOME_UNKNOWN,
-        /** The server's answer has failed the check of a client with verifier keys. */
+        /** The server's response failed verification. This happens only with a client that has verifier keys. */
         UNPROVED,
-        /** The encoder or the decoder has failed. */
+        /** The application's encoder or decoder threw an exception or returned null. */
         CONVERSION
     }
 
     private final Reason reason;
 
-    /** Creates a failure, for example in the test of an application. */
+    /** Creates an exception. This is public so that an application's tests can simulate failures. */
     public LedgerException(Reason reason, String message, @Nullable Throwable cause) {
         super(message, cause);
         this.reason = reason;
     }
 
-    /** Why the call has failed. */
+    /** Returns why the call failed. */
     public Reason reason() {
         return reason;
     }

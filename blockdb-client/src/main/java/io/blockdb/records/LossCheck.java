@@ -14,39 +14,47 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds out whether the ledger has lost relayed rows, and records that there. A data directory that was copied back
- * does not know of its loss, so its evidence would otherwise call the history unbroken.
+ * Detects that the ledger has lost transactions that the relay had already delivered, and writes a recording gap for
+ * them. A data directory that was replaced by an older copy has no trace of the loss, so its evidence files would
+ * otherwise report a complete history.
  *
- * <p>Threading: any thread. The relays of one source choose the same key, so they record a loss once.
+ * <p>Thread-safe. All relays of one source derive the same key for a loss, so it is recorded once.
  *
- * @param source the id of the outbox
+ * @param source the id of the source database that holds the outbox
+ * @param before the ids of the newest delivered markers, as stored in the source
  */
 record LossCheck(Markers markers, long source, LastMove before) {
-    /** So many reached times almost surely include one of each shard. */
-    private static final int TIMES_MAX = 1000;
+    /** The number of recent watermark records to read, which almost certainly includes one from every shard. */
+    private static final int WATERMARKS_MAX = 1000;
 
-    /** Fails while the ledger lacks rows, unless the operator has accepted that. */
+    /**
+     * Checks that the ledger still has the newest delivered markers. If not, records the loss and throws, on every call
+     * until the operator accepts the loss or restores a newer backup.
+     */
     void run() {
         String prefix = SourceRecords.LOSS_PREFIX + source + "/" + before.moves() + "/";
         if (markers.lacksAny(before.ids())) {
-            // A restored source counts its moves again, so the key also has the id of a row.
-            record(prefix + before.ids().get(0));
+            // A restored source reuses move counts, so the key also includes a row id.
+            recordLoss(prefix + before.ids().get(0));
             throw Markers.loss();
         }
-        // The operator may have been faster than the relay, or have restored the ledger once more.
+        // The operator may have accepted the loss before a relay recorded it, or have restored the ledger again.
         if (before.acceptsLoss()
                 && markers.ledger().last(Markers.key(prefix), 1).isEmpty()) {
-            record(prefix + "accepted");
+            recordLoss(prefix + "accepted");
         }
     }
 
-    /** The value has no tag of bookkeeping, so {@code log} shows it. */
-    private void record(String id) {
+    /**
+     * Writes the recording gap for a loss unless its key exists, and makes it durable. The value has no bookkeeping
+     * tag, so {@code blockdb-cli log} shows it.
+     */
+    private void recordLoss(String id) {
         Key key = Markers.key(id);
         try {
             if (markers.ledger().find(key).isEmpty()) {
                 markers.writeOnce(
-                        List.of(), key, SourceRecords.encodeLoss(completeUntil(), Instant.now()), Author.NONE);
+                        List.of(), key, SourceRecords.encodeLoss(survivingWatermark(), Instant.now()), Author.NONE);
             }
             markers.requireSynced(List.of(id));
         } catch (LedgerException e) {
@@ -59,14 +67,15 @@ record LossCheck(Markers markers, long source, LastMove before) {
     }
 
     /**
-     * The newest reached time that has survived in every shard, or the epoch. One shard can go back alone, and the
-     * others then keep times that are no longer true.
+     * Returns the start of the recording gap: the minimum of each shard's newest surviving watermark, or the Unix epoch
+     * if a shard has none. One shard can be rolled back alone, and the others then keep watermarks that are no longer
+     * true.
      */
-    private Instant completeUntil() {
+    private Instant survivingWatermark() {
         int shards = markers.ledger().shards();
         Map<Integer, Long> newest = new HashMap<>();
         markers.ledger()
-                .last(Markers.key(SourceRecords.REACHED_PREFIX + source + "/"), TIMES_MAX)
+                .last(Markers.key(SourceRecords.REACHED_PREFIX + source + "/"), WATERMARKS_MAX)
                 .forEach((key, found) -> newest.merge(
                         ShardLayout.shardOf(TableName.of(key.table()), key.bytes(), shards),
                         SourceRecords.decodeTime(found.value()),

@@ -20,18 +20,20 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Writes each outbox row once. Its batch ends with a marker under the row's id, on the condition that this key is
- * absent. Markers stay for ever, so they contain no part of a value.
+ * Writes each outbox row to the ledger exactly once, and writes the relay's other bookkeeping records. A row's batch
+ * ends with a deduplication <i>marker</i>: a put of the row's id, on the condition that this key is absent. Markers can
+ * never be erased, so they contain no part of a value.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 record Markers(Backend ledger) {
     static final Table TABLE = new Table(Bookkeeping.TABLE_OF_RELAY.toString(), Table.Policy.WRITE_ONCE, false);
 
     /**
-     * An outbox row, ready to be written.
+     * An outbox row together with the batch that delivers it.
      *
-     * @param notes lists of the records that the batch leaves out, by the field that the marker has for them
+     * @param notes additional fields for the marker, {@code absent} and {@code withheld}, which list the records that
+     *     the batch omits
      */
     record Delivery(OutboxTable.Row row, SourceTransaction transaction, Map<String, ?> notes) {}
 
@@ -40,8 +42,8 @@ record Markers(Backend ledger) {
     }
 
     /**
-     * The id by which a source knows this ledger. Unlike the ledger's own id, it moves to a new database with the
-     * markers.
+     * Returns the id that binds a source database to this ledger, and writes it on first use. Unlike the ledger's own
+     * id, it is a record in the marker table, and so is copied to a new database with the markers.
      */
     String targetId() {
         Key key = key(Bookkeeping.SOURCE_KEY);
@@ -55,8 +57,8 @@ record Markers(Backend ledger) {
                                 + TABLE.name(),
                         null);
             }
-            // A copy from before this write gets the same id, so the relay records its loss and does not take it for
-            // another ledger.
+            // Derive the id from the first key, so that a copy from before this write gets the same id. The relay then
+            // records a loss, instead of mistaking the copy for another ledger.
             UUID id = UUID.nameUUIDFromBytes(ledger.firstKey().toString().getBytes(StandardCharsets.UTF_8));
             writeOnce(List.of(), key, tagged(key, Map.of("id", id.toString())), Author.NONE);
             found = ledger.find(key);
@@ -67,11 +69,13 @@ record Markers(Backend ledger) {
     }
 
     /**
-     * A shortcut for rows that share no record. Returns how many of the first ones the ledger has confirmed. The others
-     * need {@link #write}, which also finds out which row was refused, or has arrived after all.
+     * Writes rows that share no record in bulk, as a fast path, and returns how many leading rows the ledger has
+     * acknowledged. The caller must pass the others to {@link #write}, which determines whether each was rejected or
+     * has arrived after all.
      */
     int writeSome(List<Delivery> rows) {
-        List<SourceTransaction> batches = rows.stream().map(Markers::marked).toList();
+        List<SourceTransaction> batches =
+                rows.stream().map(Markers::batchWithMarker).toList();
         try {
             ledger.requireTables(
                     batches.stream().flatMap(batch -> batch.writes().stream()).toList());
@@ -81,7 +85,7 @@ record Markers(Backend ledger) {
         }
     }
 
-    private static SourceTransaction marked(Delivery row) {
+    private static SourceTransaction batchWithMarker(Delivery row) {
         SourceTransaction transaction = row.transaction();
         Key key = key(row.row().id());
         return new SourceTransaction(
@@ -90,14 +94,16 @@ record Markers(Backend ledger) {
                 withMarker(transaction.writes(), key, marker(key, transaction.time(), row.notes())));
     }
 
-    /** A marker with notes has no tag, so {@code log} shows it. */
+    /**
+     * Builds a marker's value. A marker with notes gets no bookkeeping tag, so that {@code blockdb-cli log} shows it.
+     */
     private static byte[] marker(Key key, Instant time, Map<String, ?> notes) {
         Map<String, Object> fields = new HashMap<>(notes);
         fields.put("time", time.toString());
         return notes.isEmpty() ? tagged(key, fields) : JsonObjects.toBytes(fields);
     }
 
-    /** How a note names a record. */
+    /** Returns the JSON fields that identify a record in a marker's notes. */
     static Map<String, String> describe(Key key) {
         return Map.of("table", key.table(), "key", key.text());
     }
@@ -107,7 +113,10 @@ record Markers(Backend ledger) {
                 .toList();
     }
 
-    /** Returns once the ledger has the transaction, from this call or from an earlier one. It may not be synced yet. */
+    /**
+     * Writes one outbox row's batch, unless its marker shows that the ledger already has it. On return the batch is
+     * committed, but not necessarily durable.
+     */
     void write(Delivery row) {
         Key key = key(row.row().id());
         SourceTransaction transaction = row.transaction();
@@ -115,7 +124,7 @@ record Markers(Backend ledger) {
         try {
             writeOnce(transaction.writes(), key, marker(key, transaction.time(), row.notes()), transaction.author());
         } catch (LedgerException failure) {
-            // Writes with conditions were compared with the ledger, and must be compared again.
+            // Conditional writes come from a comparison with the ledger, which the next attempt must redo.
             if (failure.reason() != Reason.REFUSED
                     || transaction.writes().stream().anyMatch(write -> write.expected() != null)) {
                 throw failure;
@@ -125,10 +134,10 @@ record Markers(Backend ledger) {
     }
 
     /**
-     * A ledger cannot delete a record that it lacks, such as one that is older than the outbox. The marker then names
-     * it, and {@code log} shows that marker.
+     * Retries a rejected batch without its deletes of absent records, which the ledger does not accept. Such a record
+     * may predate the outbox. The marker lists the omitted deletes, and so appears in {@code blockdb-cli log}.
      */
-    private void writeWithoutAbsent(Key marker, SourceTransaction transaction, LedgerException refusal) {
+    private void writeWithoutAbsent(Key marker, SourceTransaction transaction, LedgerException rejection) {
         List<Write> possible = new ArrayList<>();
         List<Map<String, String>> absent = new ArrayList<>();
         for (Write write : transaction.writes()) {
@@ -138,20 +147,20 @@ record Markers(Backend ledger) {
                 possible.add(write);
             }
         }
-        // Another relay may have written this row meanwhile, and then the record again.
+        // Check the marker too: another relay may have delivered this row meanwhile, and then recreated the record.
         if (absent.isEmpty() && ledger.find(marker).isEmpty()) {
-            throw refusal;
+            throw rejection;
         }
         byte[] value = marker(marker, transaction.time(), Map.of("absent", absent));
         writeOnce(possible, marker, value, transaction.author());
     }
 
-    /** Writes a batch that ends with a marker, unless the ledger has that marker. */
+    /** Commits writes together with a marker, or does nothing if the ledger already has that marker. */
     void writeOnce(List<Write> writes, Key marker, byte[] value, Author author) {
         try {
             ledger.write(withMarker(writes, marker, value), author);
         } catch (LedgerException failure) {
-            // A repeated batch can break another rule first. Only the marker shows that it was written.
+            // A duplicate batch can be rejected for another reason first. Only the marker shows whether it was written.
             boolean refused = failure.reason() == Reason.CONFLICT || failure.reason() == Reason.REFUSED;
             if (!refused || ledger.find(marker).isEmpty()) {
                 throw failure;
@@ -159,12 +168,19 @@ record Markers(Backend ledger) {
         }
     }
 
-    /** Records that a table gets its changes from a source, unless the ledger knows that. */
+    /**
+     * Records that a table receives its changes from a source, and the time of the first, unless that record exists.
+     *
+     * @param id the record's key, which names the table and the source
+     */
     void writeTable(String id, Instant firstChange) {
         writeTime(key(id), firstChange);
     }
 
-    /** The newest comparison of all rows of a table with their records. */
+    /**
+     * Returns the period of the latest comparison of all of a table's SQL rows with their records, or empty if there
+     * was none.
+     */
     Optional<RelayPeriod> lastComparison(String table) {
         String prefix = RelayPeriod.COMPARED_PREFIX + table + "/";
         return ledger.last(key(prefix), 1).keySet().stream()
@@ -172,7 +188,10 @@ record Markers(Backend ledger) {
                 .flatMap(key -> RelayPeriod.parse(key.text().substring(prefix.length())));
     }
 
-    /** Records that the ledger has a source's transactions up to a time. Its relays share one record a minute. */
+    /**
+     * Records a source's watermark: the time up to which all its transactions are in the ledger. All relays of the
+     * source share at most one such record per minute.
+     */
     void writeReached(long source, Instant time) {
         writeTime(key(SourceRecords.REACHED_PREFIX + source + "/" + time.truncatedTo(ChronoUnit.MINUTES)), time);
     }
@@ -187,7 +206,12 @@ record Markers(Backend ledger) {
         }
     }
 
-    /** Returns once these markers are on disk, and with them their batches. The result has the newest of each shard. */
+    /**
+     * Makes the given markers, and with them their batches, durable. Returns the id of the newest of them in each
+     * shard.
+     *
+     * @throws LedgerException if the ledger lacks one of the markers, although it has acknowledged it
+     */
     List<String> requireSynced(List<String> ids) {
         List<String> newest = sync(ids);
         if (newest.isEmpty()) {
@@ -199,7 +223,10 @@ record Markers(Backend ledger) {
         return newest;
     }
 
-    /** Fails if the ledger lacks one of these markers, which it has synced before. Returns the newest of each shard. */
+    /**
+     * Checks that the ledger still has the given markers, which were durable earlier, and throws if one was lost.
+     * Returns the id of the newest of them in each shard.
+     */
     List<String> requireKept(List<String> ids) {
         List<String> newest = ids.isEmpty() ? ids : sync(ids);
         if (newest.isEmpty() && !ids.isEmpty()) {
@@ -208,7 +235,7 @@ record Markers(Backend ledger) {
         return newest;
     }
 
-    /** Whether the ledger lacks one of these markers. */
+    /** Returns whether any of the given markers is missing from the ledger. */
     boolean lacksAny(List<String> ids) {
         return !ids.isEmpty() && sync(ids).isEmpty();
     }
@@ -228,7 +255,7 @@ record Markers(Backend ledger) {
                 .toList();
     }
 
-    /** A value with the tag of {@link Bookkeeping}, so that {@code log} leaves it out. */
+    /** Builds a JSON value with the {@link Bookkeeping} tag, which hides the entry from {@code blockdb-cli log}. */
     static byte[] tagged(Key key, Map<String, ?> fields) {
         return Bookkeeping.tag(key.bytes(), null, JsonObjects.toBytes(fields));
     }

@@ -9,8 +9,9 @@ import java.util.Objects;
 import javax.sql.DataSource;
 
 /**
- * Makes writes to a ledger a part of a transaction in a JDBC database, the <i>source</i>. They wait there as one row of
- * the table {@code blockdb_outbox}, until a {@link Relay} has moved them.
+ * A transactional outbox, which makes writes to a ledger part of a transaction in a JDBC database, the <i>source</i>.
+ * The writes are inserted as one row of the source's table {@code blockdb_outbox}, and a {@link Relay} later moves them
+ * to the ledger. The application can therefore commit while BlockDB is down.
  *
  * <pre>{@code
  * connection.setAutoCommit(false);
@@ -19,10 +20,10 @@ import javax.sql.DataSource;
  * connection.commit();
  * }</pre>
  *
- * <p>Each committed row arrives exactly once, as one batch, and no other row does. The writes of one record arrive in
- * the order of their commits. Transactions that share no record may overtake each other.
+ * <p>Each committed transaction is delivered exactly once, as one batch, and a rolled-back one never is. Writes to the
+ * same record are delivered in commit order. Transactions that share no record may be reordered.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 public final class Outbox {
     private final OutboxTable table;
@@ -34,10 +35,11 @@ public final class Outbox {
     }
 
     /**
-     * Connects a source with a ledger, and asks neither of them.
+     * Returns an outbox that delivers from a source to a ledger, without contacting either.
      *
-     * @param source a pool of connections to the primary. A relay borrows one several times a second
-     * @param ledger gets the writes, and {@linkplain Ledger#withUser names their user}
+     * @param source a connection pool for the source's primary server. A relay borrows a connection several times a
+     *     second
+     * @param ledger receives the writes, and {@linkplain Ledger#withUser supplies their user}
      */
     public static Outbox of(DataSource source, Ledger ledger) {
         return new Outbox(
@@ -45,11 +47,11 @@ public final class Outbox {
     }
 
     /**
-     * Creates those of its tables that are missing: {@code blockdb_outbox} and {@code blockdb_outbox_target} in the
-     * source, and the write-once table {@code blockdb_outbox} in the ledger. It knows the SQL of H2, MariaDB, MySQL and
-     * PostgreSQL.
+     * Creates the outbox's tables if they are missing: {@code blockdb_outbox} and {@code blockdb_outbox_target} in the
+     * source, and the write-once table {@code blockdb_outbox} in the ledger. This supports H2, MariaDB, MySQL and
+     * PostgreSQL. In another source, create its two tables yourself.
      *
-     * @throws LedgerException if one of the two databases refuses, or cannot be reached
+     * @throws LedgerException if either database rejects the request, or is unreachable
      */
     public void createTables() {
         table.createIfMissing();
@@ -57,20 +59,21 @@ public final class Outbox {
     }
 
     /**
-     * Inserts the writes of a transaction, with the present user and time. It does not ask the ledger, and does nothing
-     * if there is no write. If it throws, roll the transaction back.
+     * Inserts a transaction's writes into the outbox, with the current user and time. Does not contact the ledger, and
+     * does nothing if {@code writes} is empty. If this method throws, roll the transaction back.
      *
-     * <p><b>Call it once, after the last change and just before the commit.</b> The transaction must hold the locks of
-     * its changed rows by then, because these put the writes of a record in order. With JPA, that is after the flush.
-     * Leave out the writes that a rollback to a savepoint has undone.
+     * <p><b>Call it once, after the last change and just before the commit.</b> By then the transaction must hold the
+     * locks on the rows that it has changed, because those locks order the writes of each record. With JPA, call it
+     * after the flush. Omit any writes that a rollback to a savepoint has undone.
      *
-     * <p>A delete of a record that the ledger lacks is only noted in the ledger's table {@code blockdb_outbox}.
+     * <p>If a write deletes a record that the ledger does not have, the relay only notes that in the ledger's table
+     * {@code blockdb_outbox}.
      *
-     * @param connection that of the transaction. This call neither commits nor closes it
+     * @param connection the transaction's connection, which this method neither commits nor closes
      * @throws LedgerException if the insert fails; with {@link LedgerException.Reason#REFUSED} if there are more than
-     *     9,999 writes, or if their row would have more than 4,000,000 bytes
-     * @throws IllegalArgumentException if the connection is in auto-commit mode, or if a write has a condition, which
-     *     nothing could check before the commit
+     *     9,999 writes, or if their outbox row would exceed 4,000,000 bytes
+     * @throws IllegalArgumentException if the connection is in auto-commit mode, if a write is for the {@link Records}
+     *     of another database, or if a write has a condition, which cannot be checked before the commit
      */
     public void add(Connection connection, Writes writes) {
         List<Write> all = writes.to(ledger.backend());
@@ -80,7 +83,7 @@ public final class Outbox {
     }
 
     /**
-     * The same outbox for changes of SQL rows. It serves the library for Hibernate.
+     * Returns a view of this outbox for changes of SQL rows, for use by the Hibernate library.
      *
      * @hidden
      */
@@ -90,8 +93,8 @@ public final class Outbox {
     }
 
     /**
-     * Starts a relay in the background. Close it before the ledger. Several processes may each run one, to the same
-     * server.
+     * Starts a background relay that delivers this outbox's rows. Close the relay before the ledger. Several processes
+     * may each run a relay, provided that all deliver to the same server or cluster.
      */
     public Relay startRelay() {
         return Relay.start(table, ledger.backend());

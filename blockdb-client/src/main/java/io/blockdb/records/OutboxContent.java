@@ -9,23 +9,24 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The content of an outbox row, as docs/internals/formats.md defines it. A row can outlive an upgrade, so each release
- * must read the rows of the earlier ones.
+ * The decoded content of an outbox row, in one of the formats that docs/internals/formats.md defines. A row can outlive
+ * an upgrade, so each release must read the rows of all earlier ones.
  */
 sealed interface OutboxContent permits SourceTransaction, RowTransaction {
-    /** By the application's clock, just before the commit. */
+    /** Returns when the row was added, just before its transaction committed, by the application's clock. */
     Instant time();
 
-    /** The records that it may write. */
+    /** Returns the keys of the records that this outbox row may write. */
     List<Key> keys();
 
-    /** The tables that it concerns. */
+    /** Returns the distinct names of the ledger tables that this outbox row affects. */
     default List<String> tables() {
         return keys().stream().map(Key::table).distinct().toList();
     }
 
     /**
-     * Empty if the content is damaged or has an unknown format. The reason is dropped, because it can quote a value.
+     * Decodes a row's JSON, or returns empty if it is corrupt or has an unknown format. The parse error is discarded,
+     * because its message can quote a value.
      */
     static Optional<OutboxContent> decode(byte[] json) {
         try {

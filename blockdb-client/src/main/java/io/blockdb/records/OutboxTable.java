@@ -17,60 +17,71 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All SQL of the outbox.
+ * Runs the outbox's SQL against its two tables in the source database: {@code blockdb_outbox} has the pending rows, and
+ * {@code blockdb_outbox_target} has one row with the relay's state.
  *
- * <p>Only the insert runs in the application's transaction. The rest runs in short transactions with READ COMMITTED,
- * whatever the pool's level is. A lower level would show rows that are rolled back later. At a higher one, InnoDB locks
- * the gap of a row that another relay has deleted, which holds up the application's inserts.
+ * <p>Only the insert runs in the application's transaction. Everything else runs in short READ COMMITTED transactions,
+ * whatever the pool's isolation level is. A lower level would expose rows that are later rolled back. At a higher
+ * level, InnoDB takes a gap lock for a row that another relay has deleted, which blocks the application's inserts.
  */
 record OutboxTable(DataSource source) {
     static final int ROWS_MAX = 1000;
 
     /**
-     * Drivers keep a whole result in memory. So a larger row is fetched by itself, while the rows so far leave room.
+     * The largest content, in bytes, that the listing query returns inline. JDBC drivers buffer a whole result, so a
+     * larger row is fetched separately, and only while the rows read so far are small enough.
      */
-    private static final int LISTED_BYTES_MAX = SourceTransaction.BYTES_MAX / ROWS_MAX;
+    private static final int INLINE_BYTES_MAX = SourceTransaction.BYTES_MAX / ROWS_MAX;
 
     /**
-     * The column {@code moves} has the source's id times this, plus the count of moves. So the id needs no column of
-     * its own, and a relay that only counts leaves it alone.
+     * The factor that packs two numbers into the column {@code moves}: it holds the source's id times this factor, plus
+     * the number of moves (deletes of delivered rows). The id thus needs no column of its own, and incrementing the
+     * count leaves it unchanged.
      */
     private static final long MOVES_PER_ID = 100_000_000_000L;
 
-    /** MariaDB turns a list of a thousand values into a join. */
-    private static final int DELETED_TOGETHER = 200;
+    /**
+     * The maximum number of rows per DELETE statement in MariaDB and MySQL. MariaDB turns an IN list of a thousand
+     * values into a join.
+     */
+    private static final int ROWS_PER_DELETE = 200;
 
     private static final Set<String> LIKE_MYSQL = Set.of("MariaDB", "MySQL");
     private static final Set<String> LIKE_POSTGRESQL = Set.of("H2", "PostgreSQL");
 
     /**
-     * @param seq puts the rows in order. A restored source gives it out again, so it does not identify a row
-     * @param id a random text that identifies the row
+     * One pending row of the outbox.
+     *
+     * @param seq the auto-incremented number that orders the rows. A restored source reuses numbers, so it does not
+     *     identify a row
+     * @param id a random UUID that identifies the row, and becomes the key of its deduplication marker
      */
     record Row(long seq, String id, byte[] content) {}
 
     /**
-     * What the last delete of rows has left in the source.
+     * The state that the last <i>move</i>, a relay's delete of delivered rows, left in {@code blockdb_outbox_target}.
      *
-     * @param source the source's id, or 0 if no relay has chosen one
-     * @param moves how often relays have deleted rows
-     * @param ids of all rows ever deleted, the one with the newest marker in each shard. A shard that loses its end
-     *     loses that first
+     * @param source the source's id, or 0 if no relay has chosen one yet
+     * @param moves the number of moves so far
+     * @param ids for each shard, the id of the deleted row whose marker is the newest there. A shard that loses its
+     *     latest blocks cannot lose an older marker without losing this one
      */
     record LastMove(long source, long moves, List<String> ids) {
-        /** Whether an operator has removed the ids, to accept that the ledger has lost rows. */
+        /** Returns whether an operator has cleared the ids, to accept that the ledger has lost delivered rows. */
         boolean acceptsLoss() {
             return moves > 0 && ids.isEmpty();
         }
     }
 
     /**
-     * @param more whether further rows may be waiting
-     * @param before is read before the rows, so it is never newer than they are
+     * The oldest pending rows of the outbox.
+     *
+     * @param more whether further rows may be pending
+     * @param before the last move, which is read before the rows and so is never newer than they are
      */
     record Rows(List<Row> oldest, boolean more, LastMove before) {}
 
-    /** The ids by which a source and its ledger know each other. */
+    /** The ids that bind a source database to its ledger, as stored in {@code blockdb_outbox_target}. */
     record Pairing(String ledger, long source) {}
 
     void createIfMissing() {
@@ -86,7 +97,10 @@ record OutboxTable(DataSource source) {
         }
     }
 
-    /** CREATE TABLE IF NOT EXISTS needs the right to create tables even if there is nothing to do. */
+    /**
+     * Returns whether a table exists, by querying it. CREATE TABLE IF NOT EXISTS would need the privilege to create
+     * tables even if it has nothing to do.
+     */
     private boolean exists(String table) {
         return transact("look for " + table, connection -> {
             try (Statement statement = connection.createStatement()) {
@@ -135,18 +149,18 @@ record OutboxTable(DataSource source) {
     }
 
     /**
-     * The first rows of one snapshot, in order and without a hole. It always begins at the lowest, which may have
-     * committed last.
+     * Reads the oldest committed rows from one snapshot, in {@code seq} order and without skipping any. It keeps no
+     * position and always starts at the lowest {@code seq}, because that row may have committed last.
      */
     Rows read() {
         return transact("read blockdb_outbox", connection -> {
             LastMove before = lastMove(connection);
-            // The planner of PostgreSQL does not learn of setMaxRows, and might sort the whole table.
+            // PostgreSQL's planner does not see setMaxRows, and without a LIMIT might sort the whole table.
             String limit = LIKE_POSTGRESQL.contains(connection.getMetaData().getDatabaseProductName())
                     ? " LIMIT " + ROWS_MAX
                     : "";
             try (PreparedStatement list = connection.prepareStatement("SELECT seq, id, CASE WHEN bytes <= "
-                    + LISTED_BYTES_MAX + " THEN content END FROM blockdb_outbox ORDER BY seq" + limit)) {
+                    + INLINE_BYTES_MAX + " THEN content END FROM blockdb_outbox ORDER BY seq" + limit)) {
                 list.setMaxRows(ROWS_MAX);
                 try (ResultSet listed = list.executeQuery()) {
                     return rows(connection, listed, before);
@@ -155,7 +169,7 @@ record OutboxTable(DataSource source) {
         });
     }
 
-    /** The highest {@code seq} of a committed row that does not exceed a limit; 0 if there is none. */
+    /** Returns the highest {@code seq} of a committed row that is at most {@code limit}, or 0 if there is none. */
     long newestUpTo(long limit) {
         return transact("read blockdb_outbox", connection -> {
             try (PreparedStatement select =
@@ -203,7 +217,7 @@ record OutboxTable(DataSource source) {
         return new Rows(rows, rows.size() == ROWS_MAX, before);
     }
 
-    /** Null if another relay has deleted the row. */
+    /** Fetches the content of one large row, or returns null if another relay has deleted the row. */
     private static byte @Nullable [] content(Connection connection, long seq, String id) throws SQLException {
         try (PreparedStatement select =
                 connection.prepareStatement("SELECT content FROM blockdb_outbox WHERE seq = ? AND id = ?")) {
@@ -216,8 +230,9 @@ record OutboxTable(DataSource source) {
     }
 
     /**
-     * Deletes the rows, and keeps these ids as the last move. It does nothing and returns false if another relay has
-     * deleted rows meanwhile, because those may be newer.
+     * Deletes delivered rows, and stores the ids of the newest markers, in one transaction. This is a compare-and-swap
+     * on the move count: if another relay has moved rows since {@code before} was read, its ids may be newer, so this
+     * method does nothing and returns false.
      */
     boolean delete(long sourceId, List<Row> rows, LastMove before, List<String> ids) {
         return transact("update blockdb_outbox_target and delete from blockdb_outbox", connection -> {
@@ -230,8 +245,8 @@ record OutboxTable(DataSource source) {
                 }
             }
             if (LIKE_MYSQL.contains(connection.getMetaData().getDatabaseProductName())) {
-                for (int from = 0; from < rows.size(); from += DELETED_TOGETHER) {
-                    deleteTogether(connection, rows.subList(from, Math.min(rows.size(), from + DELETED_TOGETHER)));
+                for (int from = 0; from < rows.size(); from += ROWS_PER_DELETE) {
+                    deleteTogether(connection, rows.subList(from, Math.min(rows.size(), from + ROWS_PER_DELETE)));
                 }
             } else {
                 deleteEach(connection, rows);
@@ -240,7 +255,10 @@ record OutboxTable(DataSource source) {
         });
     }
 
-    /** With a range or a long list, a database may scan the table, and wait for uncommitted rows. */
+    /**
+     * Deletes rows with one statement each, in a JDBC batch. With a range or a long list, the database might scan the
+     * table, and block on uncommitted rows.
+     */
     private static void deleteEach(Connection connection, List<Row> rows) throws SQLException {
         try (PreparedStatement delete =
                 connection.prepareStatement("DELETE FROM blockdb_outbox WHERE seq = ? AND id = ?")) {
@@ -254,8 +272,8 @@ record OutboxTable(DataSource source) {
     }
 
     /**
-     * MySQL parses and plans each statement of a batch. The hint keeps it from scanning the table, and only this form
-     * of DELETE takes one.
+     * Deletes rows with a single statement, because MySQL parses and plans each statement of a batch separately. The
+     * index hint prevents a table scan, and only the multi-table form of DELETE accepts one.
      */
     private static void deleteTogether(Connection connection, List<Row> rows) throws SQLException {
         String list = String.join(", ", Collections.nCopies(rows.size(), "?"));
@@ -270,10 +288,13 @@ record OutboxTable(DataSource source) {
         }
     }
 
-    /** Says which ledger gets the rows. The first relay sets it; one that tries at the same moment fails once. */
-    Pairing target(String ifFirst) {
+    /**
+     * Returns the ids of the source and of the ledger that it is bound to. The first relay binds the source to
+     * {@code ledgerIdIfUnbound}, and chooses a random source id. A relay that races with the first one fails once.
+     */
+    Pairing target(String ledgerIdIfUnbound) {
         return transact("read or set blockdb_outbox_target", connection -> {
-            Pairing found = pairing(connection, ifFirst);
+            Pairing found = pairing(connection, ledgerIdIfUnbound);
             if (found.source() != 0) {
                 return found;
             }
@@ -282,13 +303,16 @@ record OutboxTable(DataSource source) {
                 update.setLong(1, new SecureRandom().nextLong(1, Long.MAX_VALUE / MOVES_PER_ID) * MOVES_PER_ID);
                 update.executeUpdate();
             }
-            // Another relay may have chosen the id first.
-            return pairing(connection, ifFirst);
+            // Reread the row, because another relay may have chosen the source's id first.
+            return pairing(connection, ledgerIdIfUnbound);
         });
     }
 
-    /** The source's id is 0 until a relay has chosen it. */
-    private static Pairing pairing(Connection connection, String ifFirst) throws SQLException {
+    /**
+     * Reads the row of {@code blockdb_outbox_target}, or inserts it with the given ledger id if there is none. The
+     * source's id is 0 until a relay has chosen one.
+     */
+    private static Pairing pairing(Connection connection, String ledgerIdIfUnbound) throws SQLException {
         try (PreparedStatement select = connection.prepareStatement("SELECT id, moves FROM blockdb_outbox_target");
                 ResultSet found = select.executeQuery()) {
             if (found.next()) {
@@ -297,9 +321,9 @@ record OutboxTable(DataSource source) {
         }
         try (PreparedStatement insert =
                 connection.prepareStatement("INSERT INTO blockdb_outbox_target (seq, id, moves) VALUES (1, ?, 0)")) {
-            insert.setString(1, ifFirst);
+            insert.setString(1, ledgerIdIfUnbound);
             insert.executeUpdate();
-            return new Pairing(ifFirst, 0);
+            return new Pairing(ledgerIdIfUnbound, 0);
         }
     }
 
@@ -316,14 +340,13 @@ record OutboxTable(DataSource source) {
     }
 
     /**
-     * A borrowed connection and its original settings. They are restored at the end, because not every pool resets
-     * them.
+     * A pooled connection and its original settings, which {@link #close} restores because not every pool resets them.
      */
     private static final class Borrowed implements AutoCloseable {
         private final Connection connection;
         private final boolean autoCommit;
 
-        /** The level of the session, if {@link #begin} has changed it. */
+        /** The session's original isolation level, or null if {@link #begin} has not changed it. */
         private @Nullable Integer isolation;
 
         Borrowed(Connection connection) throws SQLException {
@@ -331,7 +354,7 @@ record OutboxTable(DataSource source) {
             this.autoCommit = connection.getAutoCommit();
         }
 
-        /** Begins a transaction with READ COMMITTED. */
+        /** Begins a READ COMMITTED transaction. */
         void begin() throws SQLException {
             if (connection.getMetaData().getDatabaseProductName().equals("PostgreSQL")) {
                 beginWithoutSessionState();
@@ -346,9 +369,10 @@ record OutboxTable(DataSource source) {
         }
 
         /**
-         * JDBC sets the level of the whole session, which a pooler such as PgBouncer lends to another client after each
-         * transaction. SET TRANSACTION would not do either: PostgreSQL refuses it after the savepoint that the driver's
-         * autosave can send first.
+         * Begins a READ COMMITTED transaction in PostgreSQL without changing the session. JDBC would set the isolation
+         * level of the whole session, which a pooler such as PgBouncer lends to another client after each transaction.
+         * SET TRANSACTION does not work either: PostgreSQL rejects it after the savepoint that the driver's autosave
+         * may send first.
          */
         private void beginWithoutSessionState() throws SQLException {
             connection.setAutoCommit(true);
@@ -371,7 +395,7 @@ record OutboxTable(DataSource source) {
     }
 
     private static LedgerException failure(String what, SQLException cause) {
-        // The class 42 of the SQL standard covers missing tables and missing rights.
+        // SQLSTATE class 42 covers missing tables and missing privileges.
         boolean refused = String.valueOf(cause.getSQLState()).startsWith("42");
         String advice = "";
         if (refused && what.startsWith("create ")) {

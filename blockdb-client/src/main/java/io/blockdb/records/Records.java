@@ -10,12 +10,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of one table, as objects. A key is a text of 1 to 64,000 bytes in UTF-8.
+ * Reads and writes the records of one table as Java objects. Obtain an instance from {@link Ledger#records}. A key is a
+ * string of 1 to 64,000 bytes in UTF-8. A failed call throws a {@link LedgerException}.
  *
- * <p>A write is refused until the table is {@linkplain Ledger#createTable created}. It takes effect at once, so the
- * rollback of a transaction in another database does not undo it. Use an {@link Outbox} there.
+ * <p>Writes are rejected until the table has been {@linkplain Ledger#createTable created}. Each write commits
+ * immediately, so rolling back a transaction in another database does not undo it. To tie writes to such a transaction,
+ * use an {@link Outbox}.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  *
  * @param <T> the type of the objects
  */
@@ -35,53 +37,69 @@ public final class Records<T> {
         this.decoder = Objects.requireNonNull(decoder, "decoder");
     }
 
-    /** Adds or replaces a record, and returns its new {@link Version#version}. */
+    /** Inserts or replaces a record, and returns its new {@link Version#version}. */
     public long put(String key, T value) {
         return ledger.commit(new Writes().put(this, key, value).to(backend()));
     }
 
     /**
-     * Like {@link #put}, if nobody has changed the record. Otherwise it fails with {@link Reason#CONFLICT}.
+     * Writes a record only if it has not changed since you read it (compare-and-swap), and returns its new
+     * {@link Version#version}.
      *
-     * @param version the {@link Version#version} that you have read, or {@link Version#ABSENT} for a new record
+     * @param version the {@link Version#version} that you read, or {@link Version#ABSENT} if the record must not exist
+     * @throws LedgerException with {@link Reason#CONFLICT} if the record has another version
      */
     public long putIf(String key, T value, long version) {
         return ledger.commit(new Writes().putIf(this, key, value, version).to(backend()));
     }
 
-    /** Deletes a record. Its history stays. The call is refused if the record is absent. */
+    /**
+     * Deletes a record, keeping its history.
+     *
+     * @throws LedgerException with {@link Reason#REFUSED} if the record is absent
+     */
     public void delete(String key) {
         ledger.write(new Writes().delete(this, key));
     }
 
-    /** Like {@link #delete}, with the condition of {@link #putIf}. */
+    /**
+     * Deletes a record only if it has not changed since you read it, keeping its history.
+     *
+     * @param version the {@link Version#version} that you read
+     * @throws LedgerException with {@link Reason#CONFLICT} if the record has another version
+     */
     public void deleteIf(String key, long version) {
         ledger.write(new Writes().deleteIf(this, key, version));
     }
 
     /**
-     * The present value. Empty if the record was never written, or is deleted, expired or erased; {@link #latest} says
-     * which.
+     * Returns a record's current value, or empty if the record was never written, or is deleted, expired or erased.
+     * {@link #latest} distinguishes these cases.
      */
     public Optional<T> get(String key) {
         return backend().find(key(key)).map(Backend.Found::value).map(bytes -> decode(key, bytes));
     }
 
-    /** The newest version, in whatever state. Empty if the record was never written. */
+    /**
+     * Returns a record's newest version, even if that is deleted, expired or erased. Returns empty if the record was
+     * never written.
+     */
     public Optional<Version<T>> latest(String key) {
         return history(key, 1, null).versions().stream().findFirst();
     }
 
-    /** The first page of the history, with up to 20 versions, the newest first. */
+    /** Returns the first page of a record's history: up to 20 versions, newest first. */
     public History<T> history(String key) {
         return history(key, PAGE_SIZE, null);
     }
 
     /**
-     * A page of the history, the newest version first. New writes do not move the later pages.
+     * Returns one page of a record's history, newest version first. Writes made while you page do not shift the later
+     * pages.
      *
-     * @param size the most versions, 1 to 1,000. A page of large values ends earlier
-     * @param cursor null for the first page, and then {@link History#cursor}. A text that is no cursor is refused
+     * @param size the maximum number of versions, 1 to 1,000. A page of large values may have fewer
+     * @param cursor null for the first page, and otherwise the previous page's {@link History#cursor}. An invalid
+     *     cursor is rejected
      */
     public History<T> history(String key, int size, @Nullable String cursor) {
         if (size < 1 || size > PAGE_SIZE_MAX) {
@@ -98,16 +116,16 @@ public final class Records<T> {
     }
 
     /**
-     * The receipt of the newest version, as JSON that {@code blockdb-cli check} checks offline. Empty if the record was
-     * never written.
+     * Returns the receipt (inclusion proof) of a record's newest version, as JSON that {@code blockdb-cli check} can
+     * verify offline. Returns empty if the record was never written.
      */
     public Optional<String> receipt(String key) {
         return backend().receipt(key(key), null).map(Receipt::toJson);
     }
 
     /**
-     * Like {@link #receipt(String)}, for the version with a {@link Version#sequence}. Empty if the record has no such
-     * version.
+     * Returns the receipt of the version with the given {@link Version#sequence}, in the form of
+     * {@link #receipt(String)}. Returns empty if the record has no such version.
      */
     public Optional<String> receipt(String key, long sequence) {
         return sequence < 0
@@ -124,7 +142,7 @@ public final class Records<T> {
     }
 
     byte[] encode(String key, T value) {
-        // The encoder may use its array again, and a write can wait for the end of a transaction.
+        // Copy the bytes: the encoder may reuse its array, and the write may be held until a transaction ends.
         return convert(encoder, Objects.requireNonNull(value, "value"), "encoder", key)
                 .clone();
     }
@@ -137,7 +155,7 @@ public final class Records<T> {
         try {
             return Objects.requireNonNull(converter.convert(from), "it returned null");
         } catch (Exception e) {
-            // The message of a JSON library can quote the value.
+            // Omit the cause's message, in which a JSON library may quote the value.
             throw new LedgerException(
                     Reason.CONVERSION,
                     "the " + name + " failed on a value of " + key(key) + ", with "

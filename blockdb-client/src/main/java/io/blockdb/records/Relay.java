@@ -10,12 +10,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves the rows of an {@link Outbox} to its ledger, in the background. After a failure it tries again, until it is
- * closed. It never drops or skips a row: one that the ledger refuses holds up those behind it. It also waits while the
- * ledger lacks rows that were relayed, as after a restore, and records that loss in the ledger. Each new problem is
- * logged through {@link System.Logger}, and shows in the {@link #status}.
+ * Delivers the rows of an {@link Outbox} to its ledger, on background threads. Start one with
+ * {@link Outbox#startRelay}. After a failure it retries with exponential backoff of up to five seconds, until it is
+ * closed.
  *
- * <p>Threading: any thread.
+ * <p>A relay never drops or skips a row, so a row that the ledger rejects blocks those behind it. If the ledger has
+ * lost delivered rows, as after a restore, the relay writes a recording gap, and pauses until a newer backup is
+ * restored or the operator accepts the loss. Each new problem is logged through {@link System.Logger}, and reported by
+ * {@link #status}.
+ *
+ * <p>Thread-safe.
  */
 public final class Relay implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger(Relay.class.getName());
@@ -29,13 +33,14 @@ public final class Relay implements AutoCloseable {
     private volatile @Nullable String problem;
 
     /**
-     * How a relay is doing. Raise an alert for a problem that stays, and for a lag that grows.
+     * The health of a relay. Alert on a problem that persists, and on a lag that grows.
      *
-     * @param lag the age of the first waiting row; without one, the time since the relay last looked
-     * @param relayed how many rows it has seen arrive since its start, including those that another relay wrote first.
-     *     With several relays, it can see a row twice
-     * @param problem why its last attempt failed; null if it succeeded. It can name a row, a table and a key, but no
-     *     value
+     * @param lag the age of the oldest pending row or, if there is none, the time since the relay last polled the
+     *     outbox
+     * @param relayed the number of rows that this relay has seen delivered since it started, including those that
+     *     another relay wrote first. With several relays, a row can be counted twice
+     * @param problem why the last attempt failed, or that the relay is closed; null if the attempt succeeded. The
+     *     message can name a row, a table and a key, but never a value
      */
     public record Status(
             Duration lag, long relayed, @Nullable String problem) {}
@@ -50,16 +55,18 @@ public final class Relay implements AutoCloseable {
         return relay;
     }
 
-    /** Returns at once, and asks neither database. */
+    /** Returns the relay's current status, without blocking or contacting either database. */
     public Status status() {
-        String seen;
+        String currentProblem;
         Duration lag;
-        do { // The lag must belong to the problem, which may begin or end meanwhile.
-            seen = problem;
+        do { // Retry if the problem changes meanwhile, so that lag and problem match.
+            currentProblem = problem;
             lag = Duration.between(mover.completeUntil(), Instant.now());
-        } while (!Objects.equals(seen, problem));
+        } while (!Objects.equals(currentProblem, problem));
         return new Status(
-                lag.isNegative() ? Duration.ZERO : lag, mover.moved(), isClosed() ? "the relay is closed" : seen);
+                lag.isNegative() ? Duration.ZERO : lag,
+                mover.moved(),
+                isClosed() ? "the relay is closed" : currentProblem);
     }
 
     private void run() {
@@ -73,7 +80,10 @@ public final class Relay implements AutoCloseable {
         }
     }
 
-    /** Returns the next pause. It outlives even a full heap, which other work of the application can cause. */
+    /**
+     * Runs one delivery attempt, and returns the pause before the next, in milliseconds. Catches errors too, so that
+     * the relay survives an out-of-memory error that the rest of the application has caused.
+     */
     private long attempt(long lastPause) {
         try {
             boolean more = mover.moveSome();
@@ -88,11 +98,11 @@ public final class Relay implements AutoCloseable {
         }
     }
 
-    private void report(String found) {
-        if (!found.equals(problem) && !isClosed()) {
-            LOG.log(Level.WARNING, "The relay cannot move the outbox to the ledger: " + found);
+    private void report(String newProblem) {
+        if (!newProblem.equals(problem) && !isClosed()) {
+            LOG.log(Level.WARNING, "The relay cannot move the outbox to the ledger: " + newProblem);
         }
-        problem = found;
+        problem = newProblem;
     }
 
     private boolean isClosed() {
@@ -100,7 +110,8 @@ public final class Relay implements AutoCloseable {
     }
 
     /**
-     * Stops the relay, and waits up to ten seconds for a statement in the source. Waiting rows stay for the next relay.
+     * Stops the relay, waiting up to ten seconds for a running SQL statement to finish. Pending rows stay in the outbox
+     * for the next relay.
      */
     @Override
     public void close() {

@@ -48,12 +48,15 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A server. If the client has verifier keys, a listing only says which receipts to fetch. */
+/**
+ * The {@link Backend} for a server, accessed through a {@link BlockDbClient}. If the client has verifier keys, a
+ * record's history is built from checked receipts, and the server's listing only determines which receipts to fetch.
+ */
 final class RemoteBackend implements Backend {
-    /** The list of tables is kept only briefly, because a restore can take a table away. */
+    /** How long the list of tables is cached. It is short because a restore can remove a table. */
     private static final long TABLES_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The statuses below 500 after which the same request may succeed. */
+    /** The HTTP statuses below 500 for which a retry may succeed: timeout, locked and rate limited. */
     private static final Set<Integer> TEMPORARY = Set.of(408, 423, 429);
 
     private final BlockDbClient client;
@@ -222,8 +225,8 @@ final class RemoteBackend implements Backend {
     @Override
     public Revisions history(Key key, int size, @Nullable String cursor) {
         return call(() -> {
-            // This receipt also shows that the ledger continues the remembered checkpoint, and has this client's
-            // writes.
+            // Checking this receipt also proves that the ledger extends the remembered checkpoint, and includes this
+            // client's writes.
             Optional<ProvedReceipt> newest = trusted != null && cursor == null ? client.receipt(key) : Optional.empty();
             Page<Revision> page = client.historyPage(key, Revision.Order.NEWEST_FIRST, size, cursor);
             List<Revision> listed = new ArrayList<>(page.items());
@@ -294,7 +297,8 @@ final class RemoteBackend implements Backend {
     }
 
     /**
-     * The keys are read last, because the server may have lost them in a restart that the client's retries have hidden.
+     * Makes the server's current state durable, and only then looks up the keys. That order detects keys lost in a
+     * server restart that the client's retries have hidden.
      */
     @Override
     public List<Key> sync(List<Key> keys) {
@@ -323,9 +327,12 @@ final class RemoteBackend implements Backend {
         });
     }
 
-    /** Null if the server shows only what is durable. Otherwise it has to sign a checkpoint, for which it syncs. */
+    /**
+     * Makes the server sync its current blocks by requesting a signed checkpoint, and returns the height of the last
+     * block that it covers. Returns null, and requests none, if the server exposes only durable writes anyway.
+     */
     private @Nullable Long syncedHeight(@Nullable Cut now) {
-        // Shards are always in a cluster, whose log makes each write durable.
+        // A sharded database is always a cluster, whose Raft log makes every write durable.
         if (now == null || now.hasShards() || syncInterval() == 0) {
             mayLoseWrites = false;
             return null;

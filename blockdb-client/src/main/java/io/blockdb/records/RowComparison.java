@@ -21,29 +21,37 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the batch for one outbox row of format 2. An entry shows what its user did only if the record before it was the
- * row that the user found. Otherwise the batch's author gets a mark, and the table a gap.
+ * Builds the ledger batch for one outbox row with changes of SQL rows (format 2), by comparing each row's previous
+ * state with its record. An entry shows what its user changed only if the previous record equals the row that the user
+ * found. If they differ, a change went unrecorded: the batch's author gets a warning as its reference, and the table
+ * gets a recording gap.
  *
- * <p>Each write expects the version that was compared. So the batch fails if an erasure or another relay comes first,
- * and the next attempt compares again.
+ * <p>Each write is conditional on the version that was compared. If an erasure or another relay changes the record
+ * first, the batch fails, and the next attempt compares again.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 final class RowComparison {
     private static final String EARLIER_CHANGES = "may include earlier changes";
     private static final String MIGRATION = "may include a migration";
 
-    /** A table has one record for each outbox that has ever written to it. */
+    /**
+     * The maximum number of source registrations to read for a table, which has one for each outbox that has ever
+     * written to it.
+     */
     private static final int SOURCES_MAX = 1000;
 
     private final Backend ledger;
     private final List<Write> writes = new ArrayList<>();
     private final Map<String, List<Map<String, String>>> notes = new HashMap<>();
 
-    /** For each table, the keys whose record was not the row before the change. */
+    /** The keys, by table, whose record differs from the SQL row's state before the change. */
     private final Map<String, List<String>> differing = new TreeMap<>();
 
-    /** The same for rows without a record. They are no gap while the initial load is still to come. */
+    /**
+     * The keys, by table, of SQL rows that existed before the change but have no record. They cause no recording gap
+     * while the table's initial load is still pending.
+     */
     private final Map<String, List<String>> unrecorded = new TreeMap<>();
 
     private boolean columnsDiffer;
@@ -53,14 +61,16 @@ final class RowComparison {
     }
 
     /**
-     * @param records those of the transaction's keys that are not absent, read after all earlier rows with these keys
-     *     arrived
+     * Compares a transaction's changes with the ledger's records, and returns the batch to write.
+     *
+     * @param records the existing records for the transaction's keys, read after all earlier outbox rows with these
+     *     keys were delivered
      */
     static Markers.Delivery of(
             Backend ledger, OutboxTable.Row row, RowTransaction transaction, Map<Key, StoredRecord> records) {
         RowComparison comparison = new RowComparison(ledger);
         transaction.changes().forEach(change -> comparison.compare(change, records.get(change.key())));
-        Author author = comparison.marked(transaction.author());
+        Author author = comparison.withWarning(transaction.author());
         comparison.addGaps(row.id());
         transaction.compared().forEach((table, since) -> {
             RelayPeriod period = RelayPeriod.between(since, transaction.time());
@@ -91,7 +101,7 @@ final class RowComparison {
         } else if (after == null) {
             writes.add(new Write(change.key(), null, version));
         } else {
-            // The row may still have the erased data.
+            // The record was erased. Skip the write, because the SQL row may still contain the erased data.
             note("withheld", change.key());
         }
     }
@@ -126,14 +136,20 @@ final class RowComparison {
         notes.computeIfAbsent(kind, unused -> new ArrayList<>()).add(Markers.describe(key));
     }
 
-    /** A reference needs a user. Without one, nobody is blamed. */
-    private Author marked(Author author) {
-        String mark =
+    /**
+     * Returns the author with a reference that warns if the entries may include earlier changes or a migration. An
+     * author without an end user is returned unchanged: it can have no reference, and nobody could be wrongly blamed.
+     */
+    private Author withWarning(Author author) {
+        String warning =
                 !differing.isEmpty() || !unrecorded.isEmpty() ? EARLIER_CHANGES : columnsDiffer ? MIGRATION : null;
-        return author.hasEndUser() ? Author.onBehalfOf(author.endUser(), mark) : author;
+        return author.hasEndUser() ? Author.onBehalfOf(author.endUser(), warning) : author;
     }
 
-    /** The unseen change came after the last comparison of the table had begun, or that would have found it. */
+    /**
+     * Adds a recording gap to the batch for each table with unrecorded changes. The gap starts when the table's last
+     * full comparison began, because that would have found any earlier change, or else at the Unix epoch.
+     */
     private void addGaps(String id) {
         unrecorded.forEach((table, keys) -> {
             if (!awaitsLoad(table)) {
@@ -151,8 +167,8 @@ final class RowComparison {
     }
 
     /**
-     * Whether readers count the present time as part of the table's initial load. That ends with a row of format 1,
-     * too.
+     * Returns whether the table's initial load is still pending. Readers consider it finished after the first full
+     * comparison, or once an outbox row of format 1 has written to the table.
      */
     private boolean awaitsLoad(String table) {
         return lastComparison(table).isEmpty()

@@ -26,28 +26,29 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves the oldest rows of an outbox to the ledger: it reads, writes, syncs and deletes. It keeps no position and takes
- * no lock, so it may die at any step, and several may run at once.
+ * Performs the outbox relay's delivery attempts: reads the oldest outbox rows, writes them to the ledger, makes them
+ * durable, and deletes them. It keeps no position and takes no lock, so it may crash at any step, and several relays
+ * may run at once. The package's comment describes each step.
  *
- * <p>A record's writes keep their order for three reasons:
- *
+ * <p>The writes of each record stay in order for three reasons:
  * <ol>
- *   <li>A transaction inserts its row while it holds the record's lock. So the next one gets a higher {@code seq}, and
- *       a snapshot that has the later row has the earlier one too, unless that is synced and deleted.
- *   <li>A row is sent only after the ledger has, and cannot lose, each earlier row of that snapshot with which it
+ *   <li>A transaction inserts its outbox row while it holds the lock on the record's source row. The next writer
+ *       therefore gets a higher {@code seq}, and a snapshot with the later row also has the earlier one, unless that is
+ *       already durable in the ledger and deleted.
+ *   <li>A row is sent only once the ledger has, and cannot lose, every earlier row of that snapshot with which it
  *       shares a record.
- *   <li>The marker refuses a row that arrives again, however late.
+ *   <li>The deduplication marker rejects a row that arrives again, however late.
  * </ol>
  *
- * <p>Neighbours that share no record form a <i>group</i>. They are sent at the same time, so that they share their
- * syncs.
+ * <p>Consecutive rows that share no record form a <i>group</i>. A group's rows are sent together, so that they share
+ * fsyncs.
  *
- * <p>Threading: one thread calls {@link #moveSome}, and any thread the other methods.
+ * <p>Threading: only the relay's thread calls {@link #moveSome}. The other methods are thread-safe.
  */
 final class RowMover {
     private static final int THREADS = 32;
     private static final int GROUP_MAX = 256;
-    private static final long PROGRESS_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long WATERMARK_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private record Decoded(Row row, OutboxContent content) {}
 
@@ -56,10 +57,10 @@ final class RowMover {
     private final Markers markers;
 
     /**
-     * Makes all calls to the ledger, so that they can be interrupted. An interrupt in a JDBC driver can close the
-     * source's files.
+     * The threads that make all calls to the ledger, so that {@link #cancel} can interrupt them. The relay's own thread
+     * is never interrupted, because an interrupt inside a JDBC driver can close the source database's files.
      */
-    private final ThreadPoolExecutor callers = new ThreadPoolExecutor(
+    private final ThreadPoolExecutor ledgerExecutor = new ThreadPoolExecutor(
             THREADS,
             THREADS,
             10,
@@ -70,19 +71,25 @@ final class RowMover {
     private final AtomicLong moved = new AtomicLong();
     private volatile Instant completeUntil = Instant.now();
 
-    /** As the outbox has last named it. Null until {@link #requirePairing} has run. */
+    /**
+     * The source's id and the id of its ledger, as last read from the source. Null until {@link #requirePairing} has
+     * run.
+     */
     private OutboxTable.@Nullable Pairing pairing;
 
-    /** The keys by which the ledger has recently confirmed that this source writes a table. */
-    private final Set<String> knownTables = new HashSet<>();
+    /**
+     * A cache of the ledger keys that register this source as a writer of a table. Cleared whenever a watermark is
+     * written, and when the source's id changes.
+     */
+    private final Set<String> registeredTables = new HashSet<>();
 
-    private long nextProgressAt = System.nanoTime();
+    private long nextWatermarkNanos = System.nanoTime();
 
     RowMover(OutboxTable outbox, Backend ledger) {
         this.outbox = outbox;
         this.ledger = ledger;
         this.markers = new Markers(ledger);
-        callers.allowCoreThreadTimeOut(true);
+        ledgerExecutor.allowCoreThreadTimeOut(true);
     }
 
     long moved() {
@@ -90,26 +97,30 @@ final class RowMover {
     }
 
     /**
-     * The time of the first row that was seen waiting, or when none was. It stands still while either database hangs.
+     * Returns the watermark: the time of the oldest row last seen pending, or the start of the last attempt that left
+     * none. It does not advance while either database hangs.
      */
     Instant completeUntil() {
         return completeUntil;
     }
 
-    /** Returns whether more rows may be waiting. If a row fails, those before it are still moved. */
+    /**
+     * Runs one delivery attempt, and returns whether more rows may be pending. If a row fails, the rows before it are
+     * still delivered and deleted, and then the failure is thrown.
+     */
     boolean moveSome() {
         Instant began = Instant.now();
         OutboxTable.Rows rows = outbox.read();
-        boolean progressIsDue = System.nanoTime() - nextProgressAt >= 0
+        boolean watermarkIsDue = System.nanoTime() - nextWatermarkNanos >= 0
                 && !(rows.oldest().isEmpty() && rows.before().moves() == 0);
         if (!rows.oldest().isEmpty()) {
             completeUntil = decode(rows.oldest().get(0)).content().time();
         }
-        if (!rows.oldest().isEmpty() || progressIsDue) {
+        if (!rows.oldest().isEmpty() || watermarkIsDue) {
             requirePairing();
             if (rows.before().source() != 0 && rows.before().source() != sourceId()) {
-                // An operator has ended the pairing since the read. The ids of the former ledger would look like a
-                // loss.
+                // An operator has unbound the source from its ledger since the read. Start over, because the former
+                // ledger's marker ids would look like a loss.
                 return true;
             }
             requireNoLoss(rows.before());
@@ -119,44 +130,48 @@ final class RowMover {
             try {
                 writeInGroups(rows.oldest(), written);
             } finally {
-                remove(written, rows.before());
+                syncAndDelete(written, rows.before());
             }
         }
         if (!rows.more()) {
             completeUntil = began;
         }
-        if (progressIsDue) {
-            resultOf(callers.submit(() -> markers.writeReached(sourceId(), completeUntil)));
-            knownTables.clear();
-            nextProgressAt = System.nanoTime() + PROGRESS_NANOS;
+        if (watermarkIsDue) {
+            resultOf(ledgerExecutor.submit(() -> markers.writeReached(sourceId(), completeUntil)));
+            registeredTables.clear();
+            nextWatermarkNanos = System.nanoTime() + WATERMARK_INTERVAL_NANOS;
         }
         return rows.more();
     }
 
-    /** Without such a marker, an answer about a table would not say that its changes may be waiting in the source. */
+    /**
+     * Records in the ledger that this source writes the row's tables. Without that record, a query on such a table
+     * would not warn that changes may still be pending in the source.
+     */
     private void registerTables(OutboxContent content) {
         String suffix = content instanceof RowTransaction ? SourceRecords.ROWS_SUFFIX : "";
         for (String table : content.tables()) {
             String id = SourceRecords.TABLE_PREFIX + table + "/" + sourceId() + suffix;
-            if (!knownTables.contains(id)) {
-                resultOf(callers.submit(() -> markers.writeTable(id, content.time())));
-                knownTables.add(id);
+            if (!registeredTables.contains(id)) {
+                resultOf(ledgerExecutor.submit(() -> markers.writeTable(id, content.time())));
+                registeredTables.add(id);
             }
         }
     }
 
     /**
-     * Two ledgers would each get a part of the history, for example if each instance of an application embeds its own.
+     * Binds the source to this ledger on first use, and throws if it is bound to another. Two ledgers would each get
+     * part of the history, for example if each instance of an application embedded its own.
      */
     private void requirePairing() {
-        String found = resultOf(callers.submit(markers::targetId));
+        String found = resultOf(ledgerExecutor.submit(markers::targetId));
         OutboxTable.Pairing before = pairing;
         if (before == null || !found.equals(before.ledger())) {
             sync(List.of(Bookkeeping.SOURCE_KEY));
         }
         OutboxTable.Pairing now = outbox.target(found);
         if (before == null || before.source() != now.source()) {
-            knownTables.clear();
+            registeredTables.clear();
         }
         pairing = now;
         if (!found.equals(now.ledger())) {
@@ -176,24 +191,28 @@ final class RowMover {
         return Objects.requireNonNull(pairing).source();
     }
 
-    /** After a gap, the history would show the lost changes as those of the next user. */
+    /**
+     * Throws if the ledger has lost delivered rows, after recording the loss. If delivery continued, the history would
+     * attribute the lost changes to each record's next user.
+     */
     private void requireNoLoss(LastMove before) {
-        resultOf(callers.submit(() -> new LossCheck(markers, sourceId(), before).run()));
+        resultOf(ledgerExecutor.submit(() -> new LossCheck(markers, sourceId(), before).run()));
     }
 
     /**
-     * If this fails, the next attempt finds out whether a row is lost that the outbox no longer has, and records that.
+     * Checks that the ledger still has the given markers, and returns the newest in each shard. If this throws, the
+     * next attempt's {@link LossCheck} determines whether an already deleted row was lost, and records that.
      */
     private List<String> requireKept(List<String> ids) {
-        return resultOf(callers.submit(() -> markers.requireKept(ids)));
+        return resultOf(ledgerExecutor.submit(() -> markers.requireKept(ids)));
     }
 
     private void writeInGroups(List<Row> rows, List<Row> written) {
         while (written.size() < rows.size()) {
             List<Decoded> decoded = firstGroup(rows.subList(written.size(), rows.size()));
             decoded.forEach(each -> registerTables(each.content()));
-            List<Delivery> group = resultOf(callers.submit(() -> deliveries(decoded)));
-            int done = resultOf(callers.submit(() -> markers.writeSome(group)));
+            List<Delivery> group = resultOf(ledgerExecutor.submit(() -> deliveries(decoded)));
+            int done = resultOf(ledgerExecutor.submit(() -> markers.writeSome(group)));
             group.subList(0, done).forEach(each -> written.add(each.row()));
             write(group.subList(done, group.size()), written);
             if (ledger.mayLoseWrites()) {
@@ -203,8 +222,8 @@ final class RowMover {
     }
 
     /**
-     * Rows of format 2 are compared with the ledger. The rows of a group share no record, so one reading serves them
-     * all.
+     * Builds the ledger batch for each row of a group. Rows of format 2 are first compared with the ledger; they share
+     * no record, so one read serves them all.
      */
     private List<Delivery> deliveries(List<Decoded> group) {
         List<OutboxContent> compared = group.stream()
@@ -245,16 +264,19 @@ final class RowMover {
                                 null)));
     }
 
-    /** Adds the rows to a list as the ledger confirms them, up to the first that fails. */
+    /**
+     * Writes rows individually and in parallel. Appends them to {@code written} in order as the ledger acknowledges
+     * them, and throws at the first that fails.
+     */
     private void write(List<Delivery> group, List<Row> written) {
         List<Future<?>> sent = new ArrayList<>();
-        group.forEach(each -> sent.add(callers.submit(() -> markers.write(each))));
+        group.forEach(each -> sent.add(ledgerExecutor.submit(() -> markers.write(each))));
         for (int i = 0; i < group.size(); i++) {
             Row row = group.get(i).row();
             try {
                 resultOf(sent.get(i));
             } catch (LedgerException e) {
-                // Writes that are under way may still arrive. The next attempt finds their markers.
+                // Writes in flight may still commit. The next attempt then finds their markers.
                 sent.forEach(each -> each.cancel(false));
                 throw new LedgerException(e.reason(), name(row) + " waits: " + e.getMessage(), e);
             }
@@ -262,11 +284,12 @@ final class RowMover {
         }
     }
 
-    private void remove(List<Row> written, LastMove before) {
+    private void syncAndDelete(List<Row> written, LastMove before) {
         if (!written.isEmpty()) {
             List<String> ids =
                     new ArrayList<>(sync(written.stream().map(Row::id).toList()));
-            // The client's retries can hide a restore since the first check, and the delete replaces these ids.
+            // Recheck the previous markers: the client's retries can hide a restore since the loss check, and the
+            // delete overwrites these ids.
             ids.addAll(before.ids());
             outbox.delete(sourceId(), written, before, requireKept(ids));
             moved.addAndGet(written.size());
@@ -274,7 +297,7 @@ final class RowMover {
     }
 
     private List<String> sync(List<String> ids) {
-        return resultOf(callers.submit(() -> markers.requireSynced(ids)));
+        return resultOf(ledgerExecutor.submit(() -> markers.requireSynced(ids)));
     }
 
     private static String name(Row row) {
@@ -292,8 +315,10 @@ final class RowMover {
         }
     }
 
-    /** Ends the calls to the ledger, so that {@link #moveSome} fails soon. */
+    /**
+     * Interrupts the running calls to the ledger and cancels the queued ones, so that {@link #moveSome} fails promptly.
+     */
     void cancel() {
-        callers.shutdownNow().forEach(waiting -> ((Future<?>) waiting).cancel(false));
+        ledgerExecutor.shutdownNow().forEach(waiting -> ((Future<?>) waiting).cancel(false));
     }
 }

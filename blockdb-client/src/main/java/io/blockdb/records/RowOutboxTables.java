@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link RowOutbox} on the tables of an {@link Outbox}. */
+/** The {@link RowOutbox} implementation, which inserts rows of format 2 into the tables of an {@link Outbox}. */
 record RowOutboxTables(OutboxTable source, Ledger ledger) implements RowOutbox {
     @Override
     public void createSourceTables() {

@@ -14,17 +14,19 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * An outbox row of format 2: changes of SQL rows, which the relay compares with the ledger.
+ * The content of an outbox row of format 2: changes of SQL rows, which the relay compares with the ledger before
+ * writing them.
  *
- * @param compared the tables whose rows have all been compared with their records, each with the time at which that
- *     began
+ * @param compared the tables whose SQL rows have all been compared with their records, each with the time at which that
+ *     comparison began; usually empty
  */
 record RowTransaction(Author author, Instant time, List<RowChange> changes, Map<String, Instant> compared)
         implements OutboxContent {
     static final Long FORMAT = 2L;
 
     /**
-     * Each change may also need a gap and a line in the marker, and the batch must keep the default limits of a server.
+     * The maximum number of changes in one outbox row. Each change may add to a recording gap and to the marker, and
+     * the batch must stay within a server's default limits.
      */
     private static final int CHANGES_MAX = 1000;
 
@@ -40,7 +42,7 @@ record RowTransaction(Author author, Instant time, List<RowChange> changes, Map<
                 .toList();
     }
 
-    /** The contents of as many outbox rows as the changes need. */
+    /** Encodes the changes as JSON, split over as many outbox rows as the limits on their number and size require. */
     List<byte[]> encode() {
         if (changes.size() <= CHANGES_MAX) {
             byte[] json = toJson();

@@ -13,12 +13,21 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** An outbox row of format 1, which has the writes themselves. The relay also turns the other format into one. */
+/**
+ * The content of an outbox row of format 1: a transaction's puts and deletes, ready to be written as a batch. The relay
+ * also converts rows of format 2 to this type.
+ */
 record SourceTransaction(Author author, Instant time, List<Write> writes) implements OutboxContent {
-    /** The marker needs the last place in the batch. */
+    /**
+     * The maximum number of writes in one outbox row. A batch holds 10,000 operations, one of which is the
+     * deduplication marker.
+     */
     static final int WRITES_MAX = 9_999;
 
-    /** With this, each value, the marker, the batch and the request keep the default limits of a server. */
+    /**
+     * The maximum size of an outbox row's JSON, in bytes. It keeps each value, the marker, the batch and the request
+     * within a server's default limits.
+     */
     static final int BYTES_MAX = 4_000_000;
 
     static final Long FORMAT = 1L;
@@ -30,7 +39,7 @@ record SourceTransaction(Author author, Instant time, List<Write> writes) implem
 
     byte[] encode() {
         requireAtMost(WRITES_MAX, writes.size(), "writes");
-        // Encoding makes several copies, for which a huge transaction may leave no room.
+        // Check the size before encoding too, whose copies of a huge transaction could exhaust the heap.
         requireAtMost(
                 BYTES_MAX, writes.stream().mapToLong(SourceTransaction::length).sum(), "bytes");
         byte[] json = JsonObjects.toBytes(Map.of(

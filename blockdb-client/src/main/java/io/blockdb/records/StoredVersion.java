@@ -9,11 +9,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A version before it is decoded and compared.
+ * One entry of a record's history as stored, before its value is decoded and compared with the previous version.
  *
- * @param value null for a delete, and if it was erased
- * @param erasure the sequence of its erasure, or -1
- * @param expiresAt in microseconds since the Unix epoch; 0 for never
+ * @param value the value; null for a delete, or if it was erased
+ * @param erasure the sequence number of the value's erasure, or -1 if it was not erased
+ * @param expiresAt when the entry expires, in microseconds since the Unix epoch; 0 if never
  */
 record StoredVersion(
         long sequence,
@@ -25,9 +25,13 @@ record StoredVersion(
         Instant time) {
     private static final byte[] NO_FIELDS = {'{', '}'};
 
-    /** @param older the version before this one; null if this is the first */
+    /**
+     * Converts this entry to a public {@link Version}, with the fields that have changed since the previous one.
+     *
+     * @param older the previous version; null if this is the record's first
+     */
     <T> Version<T> after(@Nullable StoredVersion older, Function<byte[], T> decoder) {
-        // Only a present record can be deleted, whatever the time of the block says.
+        // A delete implies that the record existed, even if it had expired according to the block's timestamp.
         byte[] before = older == null || (!deletion && older.isAbsentAt(time)) ? NO_FIELDS : older.value;
         List<FieldChange> changes = FieldChange.between(before, deletion ? NO_FIELDS : value);
         boolean absent = isAbsentAt(Instant.now());

@@ -6,21 +6,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One write of a record. A JSON library can write it as it is.
+ * One version in a record's history: a put or a delete, with its author and changed fields. A JSON library can
+ * serialise it directly.
  *
- * @param sequence the number of its entry, which receipts and erasures name. It grows with each write of the record
- * @param version what {@link Records#putIf} expects while this is the newest write. That is the sequence, or that of
- *     the erasure, or {@link #ABSENT} if the record is deleted or expired
- * @param state whether it has a value, and why not
- * @param value null if it is deleted or erased
- * @param user the end user that the writer has named; empty for none
- * @param reference what the writer has given as the reason, such as a ticket or a mark of {@code follow}; empty for
- *     none
- * @param principal the id of the writer on a server with authentication; otherwise usually empty
- * @param time when the ledger got it
- * @param compared whether the changes are known. They are not if this value or the one before it is erased, is no JSON
- *     object, or has more than 128 KiB
- * @param changes the fields that differ from the version before, sorted by name. An add and a delete list all fields
+ * @param sequence the sequence number of the ledger entry, by which receipts and erasures refer to it. It increases
+ *     with each write of the record
+ * @param version the number to pass to {@link Records#putIf} or {@link Records#deleteIf} while this is the newest
+ *     version. It equals {@code sequence}, or the erasure's sequence number if the value was erased, or {@link #ABSENT}
+ *     if the record is deleted or expired
+ * @param state whether this version is present, deleted, erased or expired
+ * @param value the decoded object; null for a delete, or if the value was erased
+ * @param user the end user that the writer named; empty for none
+ * @param reference the reason that the writer gave, such as a ticket number, or a warning from the relay or the
+ *     PostgreSQL connector; empty for none
+ * @param principal the id of the authenticated principal that wrote this version; usually empty without authentication
+ * @param time when the ledger recorded this version. For a write through an {@link Outbox}, that is the time of
+ *     delivery
+ * @param compared whether {@code changes} is known. False if this value or the previous one is erased, is not a JSON
+ *     object, or exceeds 128 KiB
+ * @param changes the fields that differ from the previous version, sorted by name. An insert and a delete list all
+ *     fields. Empty if {@code compared} is false
  * @param <T> the type of the value
  */
 public record Version<T>(
@@ -34,22 +39,28 @@ public record Version<T>(
         Instant time,
         boolean compared,
         List<FieldChange> changes) {
-    /** The version of a record that was never written, or is deleted or expired. */
+    /**
+     * The {@link #version} of a record that was never written, or is deleted or expired. Pass it to
+     * {@link Records#putIf} to insert a record only if it does not exist.
+     */
     public static final long ABSENT = -1;
 
-    /** What has become of a write. */
+    /** The current state of a version. */
     public enum State {
-        /** It has its value. */
+        /** The version has a value that has neither expired nor been erased. */
         PRESENT,
-        /** It deletes the record. */
+        /** The version is a delete of the record. */
         DELETED,
-        /** Its value was erased. */
+        /** The version's value was erased. */
         ERASED,
-        /** It was written with a lifetime, which has ended by this machine's clock. The history keeps its value. */
+        /**
+         * The version was written with a time to live, which has ended according to this machine's clock. Its value
+         * remains in the history.
+         */
         EXPIRED
     }
 
-    /** Copies the list. */
+    /** Creates a version with an immutable copy of the changes. */
     public Version {
         changes = List.copyOf(changes);
     }

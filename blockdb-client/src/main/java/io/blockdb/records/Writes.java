@@ -9,37 +9,43 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes that take effect together, in any tables of one database: {@code ledger.write(new Writes().put(invoices, "17",
- * paid).delete(reminders, "17"))}.
+ * A set of writes that commit atomically, to any tables of one database: {@code ledger.write(new Writes().put(invoices,
+ * "17", paid).delete(reminders, "17"))}. Pass it to {@link Ledger#write} or {@link Outbox#add}.
  *
- * <p>An object is encoded at once, so its later changes do not count. A key's last write replaces the earlier ones, and
- * keeps their condition.
+ * <p>Each object is encoded when it is added, so later changes to it have no effect. A later write of the same key
+ * replaces the earlier one, but keeps its condition.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class Writes {
     private final Map<Key, Write> writes = new LinkedHashMap<>();
     private final Set<Backend> databases = new HashSet<>();
 
-    /** Begins without a write. */
+    /** Creates an empty set of writes. */
     public Writes() {}
 
-    /** Adds a {@link Records#put}, and returns this. */
+    /** Adds a write that inserts or replaces a record, like {@link Records#put}, and returns this object. */
     public <T> Writes put(Records<T> records, String key, T value) {
         return add(records, key, records.encode(key, value), null);
     }
 
-    /** Adds a {@link Records#putIf}, and returns this. */
+    /**
+     * Adds a put that requires the record to have the given version, like {@link Records#putIf}, and returns this
+     * object. If the condition fails, none of the writes commit.
+     */
     public <T> Writes putIf(Records<T> records, String key, T value, long version) {
         return add(records, key, records.encode(key, value), version);
     }
 
-    /** Adds a {@link Records#delete}, and returns this. */
+    /** Adds a delete of a record, like {@link Records#delete}, and returns this object. */
     public Writes delete(Records<?> records, String key) {
         return add(records, key, null, null);
     }
 
-    /** Adds a {@link Records#deleteIf}, and returns this. */
+    /**
+     * Adds a delete that requires the record to have the given version, like {@link Records#deleteIf}, and returns this
+     * object. If the condition fails, none of the writes commit.
+     */
     public Writes deleteIf(Records<?> records, String key, long version) {
         return add(records, key, null, version);
     }
@@ -60,7 +66,7 @@ public final class Writes {
         return this;
     }
 
-    /** The writes, which must all be meant for this database. */
+    /** Returns the writes, after checking that all of them are for the given database. */
     List<Write> to(Backend database) {
         if (!databases.stream().allMatch(database::equals)) {
             throw new IllegalArgumentException(

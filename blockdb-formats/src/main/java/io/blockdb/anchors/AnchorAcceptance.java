@@ -5,27 +5,28 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * An anchor has accepted a checkpoint.
+ * The record that an anchor has accepted a checkpoint, with any evidence that it returned.
  *
- * @param kind what the anchor is
- * @param anchor its name, without white space
- * @param address 16 hex digits of the hash of its address. An anchor at another address has accepted nothing yet
- * @param time when it accepted, in microseconds by the server's clock
- * @param encoded its {@link #evidence} in base64
+ * @param kind the type of anchor
+ * @param anchor the anchor's name, without white space
+ * @param address 16 hex digits of a hash of the anchor's address. If the address changes, earlier acceptances no longer
+ *     count for the anchor
+ * @param time when the checkpoint was accepted, in microseconds since the Unix epoch by the server's clock
+ * @param encoded the {@link #evidence} in base64
  */
 public record AnchorAcceptance(Kind kind, String anchor, String address, long time, String encoded) {
     private static final Pattern NAME = Pattern.compile("[^\\p{Z}\\p{C}]{1,255}");
     private static final Pattern ADDRESS = Pattern.compile("[0-9a-f]{16}");
 
-    /** The kinds of anchors, and the evidence that each gives. */
+    /** The types of anchor, and the evidence that each returns. */
     public enum Kind {
-        /** A locked bucket. It keeps the evidence itself. */
+        /** An S3 bucket with Object Lock. It returns no evidence, because the stored object is the evidence. */
         BUCKET,
-        /** A time-stamping authority. The evidence is its response as RFC 3161 defines it. */
+        /** A time-stamping authority. The evidence is its RFC 3161 response. */
         STAMP,
-        /** A witness. The evidence is its signature lines in UTF-8, each with its line feed. */
+        /** A witness. The evidence is its cosignature lines in UTF-8, each ending in a line feed. */
         WITNESS,
-        /** A web hook. It keeps the evidence itself. */
+        /** A webhook. It returns no evidence, because the receiver keeps the checkpoint. */
         WEBHOOK;
 
         @Override
@@ -34,7 +35,11 @@ public record AnchorAcceptance(Kind kind, String anchor, String address, long ti
         }
     }
 
-    /** @throws IllegalArgumentException if a component has another form */
+    /**
+     * Validates the components.
+     *
+     * @throws IllegalArgumentException if the name, the address hash or the base64 is malformed
+     */
     public AnchorAcceptance {
         if (!NAME.matcher(anchor).matches() || !ADDRESS.matcher(address).matches()) {
             throw new IllegalArgumentException("the name or the address of an anchor has the wrong form");
@@ -42,7 +47,9 @@ public record AnchorAcceptance(Kind kind, String anchor, String address, long ti
         byte[] unused = Base64.getDecoder().decode(encoded);
     }
 
-    /** What the anchor has answered; empty if it gives no evidence. */
+    /**
+     * Returns the anchor's response, in the form that {@link Kind} describes. It is empty for a bucket or a webhook.
+     */
     public byte[] evidence() {
         return Base64.getDecoder().decode(encoded);
     }

@@ -16,16 +16,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checkpoints in a bucket with Object Lock.
+ * Stores and reads anchored checkpoints in an S3 bucket with Object Lock. The objects are:
  *
  * <pre>
- *   LEDGER/SIZE-ID.note   a signed checkpoint. The id follows from its bytes, because signatures vary
- *   lock-tests/TIME       what a server has tried to delete
+ *   LEDGER/SIZE-ID.note   a signed checkpoint. ID is a hash of its bytes, because signatures vary
+ *   lock-tests/TIME       a locked object that a server has tried to delete
  * </pre>
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  *
- * @param bucket where they are
+ * @param bucket the underlying bucket
  */
 public record AnchorBucket(Bucket bucket) {
     private static final int NOTE_MAX = 1 << 20;
@@ -33,9 +33,10 @@ public record AnchorBucket(Bucket bucket) {
     private static final Pattern NAME = Pattern.compile("[0-9a-f]+/[0-9]{16}-[0-9a-f]{32}\\.note");
 
     /**
-     * Locks an object and tries to delete it, because some servers accept a lock and ignore it.
+     * Tests that the bucket enforces Object Lock, by locking an object and trying to delete it. Some object stores
+     * accept a lock and ignore it. Throws if the lock is rejected or ignored.
      *
-     * @return false if that shows nothing, because an object without a lock cannot be deleted either
+     * @return false if the test is inconclusive, because an unlocked object cannot be deleted either
      */
     public boolean testLock(Instant now) throws IOException {
         String name = "lock-tests/" + now.toEpochMilli();
@@ -51,7 +52,8 @@ public record AnchorBucket(Bucket bucket) {
         try {
             bucket.delete(name);
         } catch (Bucket.RefusedException expected) {
-            // A user who may not list is refused before anything was tried.
+            // Without permission to list versions, the delete is rejected before it tests the lock. Listing then
+            // throws.
             bucket.versions(name, version -> {});
             if (bucket.get(name, content.length) != null) {
                 return deletesUnlocked(name + "-unlocked", content);
@@ -71,7 +73,10 @@ public record AnchorBucket(Bucket bucket) {
         }
     }
 
-    /** Stores a checkpoint. Storing it again changes nothing. */
+    /**
+     * Stores a checkpoint under a lock that lasts until {@code lockedUntil}. Storing the same checkpoint again has no
+     * effect.
+     */
     public void put(Checkpoint checkpoint, Instant lockedUntil) throws IOException {
         byte[] note = checkpoint.note().getBytes(UTF_8);
         String name = checkpoint.origin().ledgerId() + "/" + AnchorFiles.name(checkpoint.treeSize()) + "-" + id(note)
@@ -85,7 +90,10 @@ public record AnchorBucket(Bucket bucket) {
         return HexFormat.of().formatHex(Sha256.create().digest(note), 0, 16);
     }
 
-    /** The largest checkpoint that is not hidden and has at least {@code size} blocks, or null. */
+    /**
+     * Returns the ledger's largest checkpoint of at least {@code size} blocks, or null if there is none. It sees only
+     * current object versions, and not those that a later write or delete has hidden.
+     */
     public @Nullable Checkpoint largest(LedgerId ledger, long size) throws IOException {
         String last = null;
         List<String> page = bucket.list(ledger + "/", ledger + "/" + AnchorFiles.name(size), PAGE);
@@ -100,17 +108,17 @@ public record AnchorBucket(Bucket bucket) {
     }
 
     /**
-     * Visits every version of the objects of a ledger, except those named as checkpoints of fewer than {@code size}
-     * blocks. A lock protects a version, not a name.
+     * Visits every version of a ledger's objects, except those whose names denote fewer than {@code size} blocks. Old
+     * versions matter because a lock protects only a version, which a later write or delete can hide.
      */
     public void versions(LedgerId ledger, long size, Bucket.Visitor visitor) throws IOException {
         bucket.versions(ledger + "/", size == 0 ? "" : ledger + "/" + AnchorFiles.name(size), visitor);
     }
 
     /**
-     * Reads a checkpoint. Null if the object is gone, or is something else.
+     * Reads a stored checkpoint. Returns null if the object does not exist, or is not a checkpoint.
      *
-     * @param version null for the current one
+     * @param version the object's version ID, or null for the current version
      */
     public @Nullable LockedCheckpoint read(String name, @Nullable String version) throws IOException {
         Bucket.Content found = bucket.read(name, version, NOTE_MAX);
@@ -124,10 +132,10 @@ public record AnchorBucket(Bucket bucket) {
     }
 
     /**
-     * A checkpoint in the bucket.
+     * A checkpoint that was read from the bucket, and its lock.
      *
-     * @param checkpoint as it is stored
-     * @param lockedUntil as in {@link Bucket.Content}
+     * @param checkpoint the stored checkpoint, whose signatures have not been verified
+     * @param lockedUntil when its compliance-mode lock expires, or null if it has none or the caller may not read it
      */
     public record LockedCheckpoint(
             Checkpoint checkpoint, @Nullable Instant lockedUntil) {}

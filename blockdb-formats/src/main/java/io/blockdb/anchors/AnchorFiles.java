@@ -21,18 +21,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
- * What the anchors of one ledger have accepted. It lies beside the ledger, because an entry for each acceptance would
- * need the next one. Each file has the text of one {@link AnchoredCheckpoint}, and the checkpoint's size as its name.
+ * Stores the checkpoints that anchors have accepted for one ledger, with their evidence. They are kept outside the
+ * ledger, because recording an acceptance there would add a block that needs anchoring in turn. Each file holds one
+ * {@link AnchoredCheckpoint} as text, and is named after its block count.
  *
  * <pre>
  *   anchors/LEDGER/newest/SIZE   for each anchor, the newest checkpoint that it has accepted
- *   anchors/LEDGER/stamps/SIZE   the first time stamp of each hour, for ever
+ *   anchors/LEDGER/stamps/SIZE   the first RFC 3161 timestamp of each hour, kept permanently
  * </pre>
  *
- * <p>Threading: one thread at a time adds. Any thread or process reads.
+ * <p>Threading: only one thread at a time may write. Any thread or process may read.
  */
 public final class AnchorFiles {
-    /** The directory in the data directory. */
+    /** The name of the subdirectory of the data directory that holds the anchor files. */
     public static final String DIRECTORY = "anchors";
 
     private static final int FILE_MAX = 1 << 20;
@@ -41,18 +42,22 @@ public final class AnchorFiles {
     private final FileSystem files;
     private final Path directory;
 
-    /** @param dataDirectory that of the server, also for a shard */
+    /**
+     * Provides access to one ledger's anchor files.
+     *
+     * @param dataDirectory the server's top-level data directory, even if the ledger is a shard
+     */
     public AnchorFiles(FileSystem files, Path dataDirectory, LedgerId ledger) {
         this.files = files;
         this.directory = dataDirectory.resolve(DIRECTORY).resolve(ledger.toString());
     }
 
-    /** The files on the disk. */
+    /** Provides access to one ledger's anchor files on the real file system. */
     public static AnchorFiles of(Path dataDirectory, LedgerId ledger) {
         return new AnchorFiles(Environment.system().fileSystem(), dataDirectory, ledger);
     }
 
-    /** The newest checkpoint of each anchor, with all anchors that have accepted it. The largest is first. */
+    /** Returns the newest checkpoint that each anchor has accepted, with all of its acceptances, largest first. */
     public List<AnchoredCheckpoint> newest() throws IOException {
         TreeMap<Long, AnchoredCheckpoint> found = new TreeMap<>();
         for (long size : sizes("newest")) {
@@ -65,7 +70,10 @@ public final class AnchorFiles {
         return List.copyOf(found.descendingMap().values());
     }
 
-    /** The stamps that are kept for ever, of more than {@code after} blocks. The smallest is first. */
+    /**
+     * Returns up to {@code limit} permanently kept timestamps, for checkpoints of more than {@code after} blocks,
+     * smallest first.
+     */
     public List<AnchoredCheckpoint> stamps(long after, int limit) throws IOException {
         List<AnchoredCheckpoint> found = new ArrayList<>();
         for (long size : sizes("stamps")) {
@@ -77,10 +85,11 @@ public final class AnchorFiles {
     }
 
     /**
-     * Stores acceptances durably, and deletes those that they replace.
+     * Durably stores a checkpoint's acceptances, and deletes the checkpoints that are no longer any anchor's newest.
+     * The first timestamp of each hour is also kept permanently.
      *
-     * @return {@link #newest} afterwards
-     * @throws IllegalArgumentException if a stored checkpoint of that size has another root
+     * @return the new result of {@link #newest}
+     * @throws IllegalArgumentException if a stored checkpoint of the same size has a different root
      */
     public List<AnchoredCheckpoint> add(AnchoredCheckpoint added) throws IOException {
         TreeMap<Long, AnchoredCheckpoint> all = new TreeMap<>();
@@ -99,9 +108,9 @@ public final class AnchorFiles {
         all.put(merged.size(), merged);
 
         List<AnchoredCheckpoint> kept = new ArrayList<>();
-        Set<String> served = new HashSet<>();
+        Set<String> coveredAnchors = new HashSet<>();
         for (AnchoredCheckpoint each : all.descendingMap().values()) {
-            if (served.addAll(
+            if (coveredAnchors.addAll(
                     each.acceptances().stream().map(AnchorAcceptance::anchor).toList())) {
                 kept.add(each);
             } else {
@@ -112,7 +121,8 @@ public final class AnchorFiles {
     }
 
     /**
-     * Keeps the stamp of a checkpoint for ever. An earlier stamp of the same checkpoint stays, since it proves more.
+     * Keeps a checkpoint's timestamp permanently. An existing timestamp for the same block count is not replaced,
+     * because the earlier time proves more.
      */
     public void keepStamp(AnchoredCheckpoint stamped) throws IOException {
         if (!files.exists(path("stamps", stamped.size()))) {
@@ -127,8 +137,8 @@ public final class AnchorFiles {
                 .orElse(-1);
     }
 
-    private List<Long> sizes(String part) throws IOException {
-        Path parent = directory.resolve(part);
+    private List<Long> sizes(String subdirectory) throws IOException {
+        Path parent = directory.resolve(subdirectory);
         return !files.exists(parent)
                 ? List.of()
                 : files.list(parent).stream()
@@ -138,17 +148,17 @@ public final class AnchorFiles {
                         .toList();
     }
 
-    private Path path(String part, long size) {
-        return directory.resolve(part).resolve(name(size));
+    private Path path(String subdirectory, long size) {
+        return directory.resolve(subdirectory).resolve(name(size));
     }
 
-    /** A size as a name that sorts like it. */
+    /** Formats a block count as 16 digits, so that file and object names sort numerically. */
     static String name(long size) {
         return String.format(Locale.ROOT, "%016d", size);
     }
 
-    private AnchoredCheckpoint read(String part, long size) throws IOException {
-        Path path = path(part, size);
+    private AnchoredCheckpoint read(String subdirectory, long size) throws IOException {
+        Path path = path(subdirectory, size);
         try (ReadableFile file = files.openForReading(path)) {
             byte[] bytes = new byte[(int) Math.min(FILE_MAX, file.size())];
             AnchoredCheckpoint read =
@@ -162,8 +172,8 @@ public final class AnchorFiles {
         }
     }
 
-    private void write(String part, AnchoredCheckpoint anchored) throws IOException {
-        Path parent = directory.resolve(part);
+    private void write(String subdirectory, AnchoredCheckpoint anchored) throws IOException {
+        Path parent = directory.resolve(subdirectory);
         if (!files.exists(parent)) {
             files.createDirectories(parent);
             for (Path above : List.of(directory, directory.resolve(".."), directory.resolve("../.."))) {

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A checkpoint, and the anchors that have accepted it. This is its text:
+ * A checkpoint, and the acceptances of the anchors that have received it. Its text format is:
  *
  * <pre>
  *   blockdb anchored 1
@@ -18,23 +18,23 @@ import org.jspecify.annotations.Nullable;
  *   the checkpoint's note
  * </pre>
  *
- * @param checkpoint as the ledger has signed it
- * @param acceptances at most one for each anchor
+ * @param checkpoint the checkpoint as the ledger signed it, without the anchors' evidence
+ * @param acceptances at most one acceptance for each anchor
  */
 public record AnchoredCheckpoint(Checkpoint checkpoint, List<AnchorAcceptance> acceptances) {
     private static final String HEADER = "blockdb anchored 1\n";
 
-    /** Copies the list. */
+    /** Makes an unmodifiable copy of the acceptances. */
     public AnchoredCheckpoint {
         acceptances = List.copyOf(acceptances);
     }
 
-    /** The number of blocks that the checkpoint covers. */
+    /** Returns the number of blocks that the checkpoint covers. */
     public long size() {
         return checkpoint.treeSize();
     }
 
-    /** The acceptance of the anchor with this name, or null. */
+    /** Returns the acceptance by the named anchor, or null if there is none. */
     public @Nullable AnchorAcceptance by(String anchor) {
         return acceptances.stream()
                 .filter(each -> each.anchor().equals(anchor))
@@ -42,19 +42,21 @@ public record AnchoredCheckpoint(Checkpoint checkpoint, List<AnchorAcceptance> a
                 .orElse(null);
     }
 
-    /** The acceptances of one kind. */
+    /** Returns the acceptances by anchors of the given kind. */
     public List<AnchorAcceptance> of(AnchorAcceptance.Kind kind) {
         return acceptances.stream().filter(each -> each.kind() == kind).toList();
     }
 
-    /** A copy with further acceptances. Each replaces an earlier one of its anchor. */
+    /**
+     * Returns a copy that also has the acceptances of {@code other}. Each replaces any earlier one by the same anchor.
+     */
     AnchoredCheckpoint with(AnchoredCheckpoint other) {
         Stream<AnchorAcceptance> kept = acceptances.stream().filter(each -> other.by(each.anchor()) == null);
         return new AnchoredCheckpoint(
                 checkpoint, Stream.concat(kept, other.acceptances.stream()).toList());
     }
 
-    /** The text that {@link #parse} reads. */
+    /** Returns the text format, which {@link #parse} reads. */
     public String text() {
         StringBuilder text = new StringBuilder(HEADER);
         for (AnchorAcceptance each : acceptances) {
@@ -65,9 +67,9 @@ public record AnchoredCheckpoint(Checkpoint checkpoint, List<AnchorAcceptance> a
     }
 
     /**
-     * Reads the text. It checks no signature.
+     * Parses the format that {@link #text} writes, without verifying any signature.
      *
-     * @throws MalformedException if the text has another form
+     * @throws MalformedException if the text is malformed
      */
     public static AnchoredCheckpoint parse(String text) throws MalformedException {
         int blank = text.indexOf("\n\n");

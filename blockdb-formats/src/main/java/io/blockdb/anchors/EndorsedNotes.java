@@ -13,15 +13,19 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Puts the cosignatures and the time stamp that anchors have given into the note of their checkpoint. */
+/**
+ * Builds checkpoints whose signed note also carries the witness cosignatures and the RFC 3161 timestamp that anchors
+ * have returned.
+ */
 public final class EndorsedNotes {
     private EndorsedNotes() {}
 
     /**
-     * The checkpoint for the receipt of a block: the one that most witnesses have cosigned, and of those the newest.
+     * Selects the checkpoint for a receipt of the block at {@code height}, and adds the requested endorsements to it.
+     * It prefers the most cosignatures if those are requested, and then the newest checkpoint.
      *
-     * @param newest as {@link AnchorFiles#newest}
-     * @return null if none covers the block and has what is wanted
+     * @param newest the candidates, from {@link AnchorFiles#newest}
+     * @return null if no candidate covers the block and has the requested endorsements
      */
     public static @Nullable Checkpoint covering(List<AnchoredCheckpoint> newest, long height, Wanted wanted)
             throws IOException {
@@ -42,7 +46,7 @@ public final class EndorsedNotes {
         }
     }
 
-    /** The checkpoint with all cosignatures and the time stamp that it has. */
+    /** Returns the checkpoint with all of its cosignatures, and its timestamp if it has one. */
     public static Checkpoint whole(AnchoredCheckpoint anchored) throws IOException {
         try {
             return endorsed(
@@ -67,7 +71,7 @@ public final class EndorsedNotes {
         return Checkpoint.parse(anchored.checkpoint().signedNote().with(lines).toString());
     }
 
-    /** Says why {@link #covering} has found none. */
+    /** Returns the error message for the case that {@link #covering} finds no checkpoint. */
     public static String missing(long height, Wanted wanted) {
         String lacks = !wanted.stamped()
                 ? "a cosignature"

@@ -26,8 +26,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table {@code [database]} of the settings. The command line has those with a flag, too. The ranges lie within
- * those of {@link Options}.
+ * The settings in the {@code [database]} section, which configure the storage engine. Those with a flag are also
+ * options of the command line. Their ranges lie within those that {@link Options} accepts.
  */
 public final class DatabaseSettings {
     public static final SettingTable TABLE = new SettingTable("database", "The data directory and the storage engine.");
@@ -164,7 +164,7 @@ public final class DatabaseSettings {
 
     private DatabaseSettings() {}
 
-    /** The engine's options for these values. */
+    /** Converts the setting values to the storage engine's options. */
     public static Options options(SettingValues values) {
         return Options.defaults()
                 .withMemtableSizeLimit(values.get(MEMTABLE_SIZE_LIMIT))

@@ -9,7 +9,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Parses and prints sizes and times. */
+/** Parses and formats the sizes and durations in setting values. */
 final class Quantities {
     private static final Pattern NUMBER_AND_UNIT = Pattern.compile("([0-9]{1,18})\\s*([A-Za-z]*)");
     private static final String[] SIZE_UNITS = {"B", "KB", "MB", "GB", "TB"};
@@ -18,7 +18,7 @@ final class Quantities {
     private Quantities() {}
 
     private static Map<String, Duration> timeUnits() {
-        Map<String, Duration> units = new LinkedHashMap<>(); // the longest first
+        Map<String, Duration> units = new LinkedHashMap<>(); // in order of decreasing length
         units.put("d", Duration.ofDays(1));
         units.put("h", Duration.ofHours(1));
         units.put("m", Duration.ofMinutes(1));
@@ -28,8 +28,8 @@ final class Quantities {
     }
 
     /**
-     * Parses a size such as {@code 65536}, {@code 64KB} or {@code 64 mb}; each unit is 1,024 times the one before.
-     * Empty if the text is not valid.
+     * Parses a size such as {@code 65536}, {@code 64KB} or {@code 64 mb} into bytes. Units are powers of 1,024. Returns
+     * empty if the text is invalid.
      */
     static Optional<Long> bytes(String written) {
         Matcher matcher = NUMBER_AND_UNIT.matcher(written.strip());
@@ -46,7 +46,7 @@ final class Quantities {
         return Optional.empty();
     }
 
-    /** The exact size, in the largest unit that divides it. */
+    /** Formats a size exactly, in the largest unit that divides it, such as {@code 64MB}. */
     static String bytesText(long bytes) {
         int unit = 0;
         while (bytes > 0 && unit < SIZE_UNITS.length - 1 && (bytes & ((1L << (10 * (unit + 1))) - 1)) == 0) {
@@ -56,17 +56,18 @@ final class Quantities {
     }
 
     /**
-     * Parses a time such as {@code 30s}, {@code 500ms}, {@code 2h} or {@code 7d}; empty if the text is not valid.
+     * Parses a duration such as {@code 30s}, {@code 500ms}, {@code 2h} or {@code 7d}. Returns empty if the text is
+     * invalid.
      *
-     * @param bare the unit of a number without a unit; null: a unit is required
+     * @param defaultUnit the unit of a number without one, or null if a unit is required
      */
-    static Optional<Duration> time(String written, @Nullable Duration bare) {
+    static Optional<Duration> time(String written, @Nullable Duration defaultUnit) {
         Matcher matcher = NUMBER_AND_UNIT.matcher(written.strip());
         if (!matcher.matches()) {
             return Optional.empty();
         }
         String name = matcher.group(2).toLowerCase(Locale.ROOT);
-        Duration unit = name.isEmpty() ? bare : TIME_UNITS.get(name);
+        Duration unit = name.isEmpty() ? defaultUnit : TIME_UNITS.get(name);
         long number = Long.parseLong(matcher.group(1));
         if (unit == null || number > Long.MAX_VALUE / unit.toNanos()) {
             return Optional.empty();
@@ -74,7 +75,7 @@ final class Quantities {
         return Optional.of(unit.multipliedBy(number));
     }
 
-    /** The exact time, in the longest unit that divides it. */
+    /** Formats a duration exactly, in the largest unit that divides it, such as {@code 90s}. */
     static String timeText(Duration time) {
         if (time.isZero()) {
             return "0s";
@@ -87,7 +88,7 @@ final class Quantities {
         throw new IllegalArgumentException("finer than a millisecond: " + time);
     }
 
-    /** The plural name of a unit. */
+    /** Returns the plural name of a time unit, such as {@code seconds}. */
     static String unitName(Duration unit) {
         return switch ((int) unit.toMillis()) {
             case 1 -> "milliseconds";

@@ -6,7 +6,8 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * A setting: everything that the programs know about it. {@link SettingTable#declare} makes one.
+ * The declaration of one setting: its name, type, default, flags, environment variables and help.
+ * {@link SettingTable#declare} begins a declaration.
  *
  * <p>Threading: immutable.
  */
@@ -35,7 +36,7 @@ public final class Setting<T> {
         this.help = help;
     }
 
-    /** A declaration that has not ended yet. */
+    /** Builds the declaration of a setting. {@link #help} completes it. */
     public static final class Builder<T> {
         private final SettingTable table;
         private final String name;
@@ -55,39 +56,40 @@ public final class Setting<T> {
             this.shipped = standard;
         }
 
-        /** Gives it a command-line option. The long name comes last. */
+        /** Sets the names of the setting's command-line option. The long name must come last. */
         public Builder<T> flag(String... names) {
             flags = List.of(names);
             return this;
         }
 
-        /** Gives it variables of the environment. Each overrides those after it. */
+        /** Sets the environment variables for the setting, in order of decreasing precedence. */
         public Builder<T> variable(String... names) {
             variables = List.of(names);
             return this;
         }
 
-        /** Gives it another value than its default in the shipped settings file. */
+        /** Sets the value that the shipped configuration file gives the setting, in place of its default. */
         public Builder<T> shippedAs(String value) {
             shipped = value;
             return this;
         }
 
-        /** Its value is never shown, and cannot be in a settings file. */
+        /** Marks the setting as a secret: its value is never shown, and is not accepted in a configuration file. */
         public Builder<T> secret() {
             secret = true;
             return this;
         }
 
         /**
-         * It makes the program run a command, or send a token or data. So only a file that the user names may set it.
+         * Marks the setting as outbound: it makes the program run a command, or send credentials or data. A
+         * configuration file may set it only if the user has named that file explicitly.
          */
         public Builder<T> outbound() {
             outbound = true;
             return this;
         }
 
-        /** Ends the declaration with the lines that explain the setting to users, and adds it to its table. */
+        /** Completes the declaration with the lines of its help text, and adds the setting to its section. */
         public Setting<T> help(String... lines) {
             Setting<T> setting = new Setting<>(this, List.of(lines));
             table.add(setting);
@@ -95,17 +97,17 @@ public final class Setting<T> {
         }
     }
 
-    /** The name of its table: {@code server}. */
+    /** Returns the name of the setting's section (TOML table), such as {@code server}. */
     public String table() {
         return table;
     }
 
-    /** Its name in that table: {@code port}. */
+    /** Returns the setting's name within its section, such as {@code port}. */
     public String name() {
         return name;
     }
 
-    /** Its full name: {@code server.port}. */
+    /** Returns the setting's full name, such as {@code server.port}. */
     public String path() {
         return table + "." + name;
     }
@@ -114,17 +116,17 @@ public final class Setting<T> {
         return type;
     }
 
-    /** Its default, as text. */
+    /** Returns the default value as text. */
     public String standard() {
         return standard;
     }
 
-    /** Its value in the shipped settings file, as text. */
+    /** Returns the setting's value in the shipped configuration file, as text. */
     public String shipped() {
         return shipped;
     }
 
-    /** Parses {@link #standard} or {@link #shipped}. */
+    /** Parses the text of the default value or the shipped value. Invalid text is a programming error. */
     public T declared(String text) {
         Optional<T> value = type.parse(text);
         if (value.isEmpty()) {
@@ -133,28 +135,31 @@ public final class Setting<T> {
         return value.get();
     }
 
-    /** The names of its command-line option; empty: it has none. */
+    /** Returns the names of the setting's command-line option, or an empty list if it has none. */
     public List<String> flags() {
         return flags;
     }
 
-    /** The long name of its option; its full name if it has no option. */
+    /** Returns the long name of the setting's option, or the setting's full name if it has no option. */
     public String flagName() {
         return flags.isEmpty() ? path() : flags.get(flags.size() - 1);
     }
 
-    /** What the help calls the value of its option: {@code SIZE}. */
+    /** Returns the placeholder for the option's argument in the help, such as {@code SIZE}. */
     public String label() {
         String label = type.label();
         return label.isEmpty() ? name.substring(name.lastIndexOf('_') + 1).toUpperCase(Locale.ROOT) : label;
     }
 
-    /** The variables that its declaration names. */
+    /** Returns the explicitly declared environment variables, in order of decreasing precedence. */
     public List<String> variables() {
         return variables;
     }
 
-    /** The variables that the server reads: those of its declaration, then the one that is made of table and name. */
+    /**
+     * Returns the environment variables that the server reads: the declared ones, and then
+     * {@code BLOCKDB_<SECTION>_<NAME>}.
+     */
     public List<String> serverVariables() {
         List<String> names = new ArrayList<>(variables);
         String systematic = ("BLOCKDB_" + table + "_" + name).replace('.', '_').toUpperCase(Locale.ROOT);
@@ -164,27 +169,30 @@ public final class Setting<T> {
         return names;
     }
 
-    /** See {@link Builder#secret}. */
+    /** Returns whether the value is a secret, which is never shown and is not accepted in a configuration file. */
     public boolean secret() {
         return secret;
     }
 
-    /** See {@link Builder#outbound}. */
+    /**
+     * Returns whether the setting makes the program run a command, or send credentials or data. See
+     * {@link Builder#outbound}.
+     */
     public boolean outbound() {
         return outbound;
     }
 
-    /** The lines that explain it, in whole sentences. */
+    /** Returns the help text, split into lines. */
     public List<String> help() {
         return help;
     }
 
-    /** The help of its option: one paragraph that ends with the default. */
+    /** Returns the help for the command-line option as one paragraph, followed by the default if there is one. */
     public String flagHelp() {
         return String.join(" ", help) + (standard.isEmpty() ? "" : " Default: " + standard + ".");
     }
 
-    /** Says that it does not accept a value. The message leaves out a secret. */
+    /** Returns the error message for the invalid value {@code found}. It omits the value if the setting is a secret. */
     public String refusal(String found) {
         return path() + " must be " + type.expected() + (secret ? "" : ", found " + found);
     }

@@ -4,29 +4,33 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A group of settings, such as the table {@code [limits]} of the settings file. It collects them in the order of their
- * declaration.
+ * A section of the configuration file (a TOML table), such as {@code [limits]}. It collects its settings in declaration
+ * order.
  *
- * <p>Threading: the class that owns a table fills it while it is initialized. Then any thread may read it.
+ * <p>Threading: filled by the static initialiser of the class that declares it. Any thread may read it afterwards.
  */
 public final class SettingTable {
     private final String name;
     private final String about;
     private final List<Setting<?>> settings = new ArrayList<>();
 
-    /** @param about a sentence that says what the settings concern */
+    /**
+     * Creates an empty section.
+     *
+     * @param about a sentence that describes the section in the generated configuration file
+     */
     public SettingTable(String name, String about) {
         this.name = name;
         this.about = about;
     }
 
     /**
-     * Begins the declaration of a setting, which {@link Setting.Builder#help} ends.
+     * Begins the declaration of a setting, which {@link Setting.Builder#help} completes.
      *
-     * @param standard its default, written as in a variable of the environment
+     * @param defaultText the default value, written as in an environment variable
      */
-    public <T> Setting.Builder<T> declare(String settingName, SettingType<T> type, String standard) {
-        return new Setting.Builder<>(this, settingName, type, standard);
+    public <T> Setting.Builder<T> declare(String settingName, SettingType<T> type, String defaultText) {
+        return new Setting.Builder<>(this, settingName, type, defaultText);
     }
 
     void add(Setting<?> setting) {

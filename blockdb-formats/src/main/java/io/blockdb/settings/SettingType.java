@@ -4,33 +4,36 @@ import java.nio.file.InvalidPathException;
 import java.util.Optional;
 
 /**
- * How the values of a setting are written. {@link SettingTypes} has the usual types.
+ * Parses, validates and formats the values of a setting. {@link SettingTypes} provides the common types.
  *
- * <p>An option or a variable has text. A settings file has a {@code String}, a {@code Long}, a {@code Boolean} or a
- * {@code List} of these.
+ * <p>A value from a flag or an environment variable is text. A value from a TOML file is a {@code String}, a
+ * {@code Long}, a {@code Boolean} or a {@code List} of these.
  */
 public interface SettingType<T> {
-    /** Describes a valid value in an error message: {@code a port from 0 to 65535}. */
+    /** Returns a description of the valid values for error messages, such as {@code a port from 0 to 65535}. */
     String expected();
 
     /**
-     * Parses text; empty if it is not valid.
+     * Parses a value from text, or returns empty if it is invalid.
      *
-     * @throws InvalidPathException if it should name a file and cannot, with the reason
+     * @throws InvalidPathException if the type is a path, and the text cannot be one
      */
     Optional<T> parse(String text);
 
-    /** Converts a value of a settings file; empty if it is not valid. */
+    /** Converts a value from a TOML file, or returns empty if it is invalid. */
     default Optional<T> fromFile(Object value) {
         return value instanceof String text ? parse(text) : Optional.empty();
     }
 
-    /** The value as a settings file has it. */
+    /** Converts a value to its representation in a TOML file. This is the inverse of {@link #fromFile}. */
     default Object toFile(T value) {
         return value.toString();
     }
 
-    /** What the help of an option calls a value; empty: the last word of the setting's name. */
+    /**
+     * Returns the placeholder for an option's argument in the help. If it is empty, the last word of the setting's name
+     * is used.
+     */
     default String label() {
         return "";
     }

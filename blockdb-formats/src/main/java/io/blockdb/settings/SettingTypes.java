@@ -11,21 +11,21 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The usual types of settings. */
+/** The common {@link SettingType}s, and factories for them. */
 public final class SettingTypes {
-    /** {@code true} or {@code false}. */
+    /** The type of boolean settings. */
     public static final SettingType<Boolean> TRUE_OR_FALSE = new BooleanType();
 
-    /** A TCP port, or 0. */
+    /** The type of a TCP port, which may also be 0. */
     public static final SettingType<Integer> TCP_PORT = new WholeType("a port", "PORT", 0, 65_535);
 
-    /** Any text. */
+    /** The type that accepts any string. */
     public static final SettingType<String> ANY_TEXT = new AnyTextType();
 
-    /** The name of a file or directory, which need not exist. */
+    /** The type of a path to a file or directory, which need not exist. */
     public static final SettingType<Path> PATH = new PathType();
 
-    /** As {@link #PATH}, or {@code ""} for none. */
+    /** The type of an optional path, for which {@code ""} means none. */
     public static final SettingType<Optional<Path>> PATH_OR_NONE = orNone(PATH);
 
     public static final int KB = 1 << 10;
@@ -35,57 +35,69 @@ public final class SettingTypes {
 
     private SettingTypes() {}
 
-    /** A whole number from {@code min} to {@code max}. */
+    /** Returns the type of an integer from {@code min} to {@code max}, inclusive. */
     public static SettingType<Integer> whole(int min, int max) {
         return new WholeType("a whole number", "N", min, max);
     }
 
-    /** A size from {@code min} to {@code max}: bytes, or text such as {@code "64MB"}. */
+    /**
+     * Returns the type of a size from {@code min} to {@code max} bytes, written as a number or as text such as
+     * {@code "64MB"}.
+     */
     public static SettingType<Long> size(long min, long max) {
         return new SizeType(min, max, false);
     }
 
-    /** As {@link #size}, but printed in bytes. */
+    /** Returns a size type that parses like {@link #size}, but formats values as a plain number of bytes. */
     public static SettingType<Long> sizeInBytes(long min, long max) {
         return new SizeType(min, max, true);
     }
 
-    /** As {@link #size}, for what must fit into an array. */
+    /** Returns a size type whose values are {@code int}s, for data that must fit into an array. */
     public static SettingType<Integer> smallSize(int min, int max) {
         return new SmallSizeType(size(min, max));
     }
 
-    /** A time from {@code min} to {@code max}: text such as {@code "30s"} or {@code "500ms"}. */
+    /**
+     * Returns the type of a duration from {@code min} to {@code max}, written with a unit, such as {@code "30s"} or
+     * {@code "500ms"}.
+     */
     public static SettingType<Duration> time(Duration min, Duration max) {
         return new TimeType(min, max, null);
     }
 
-    /** As {@link #time(Duration, Duration)}, or a number of {@code unit}s. It is printed as a number if possible. */
+    /**
+     * Returns a duration type that also accepts a plain number of {@code unit}s. Exact multiples of the unit are
+     * formatted as such a number.
+     */
     public static SettingType<Duration> time(Duration min, Duration max, Duration unit) {
         return new TimeType(min, max, unit);
     }
 
-    /** A constant of an enum, written as its {@code toString}. */
+    /** Returns the type of an enum's constants, each written as its {@code toString}. */
     public static <E extends Enum<E>> SettingType<E> word(Class<E> type) {
         return new WordType<>(List.of(type.getEnumConstants()));
     }
 
-    /** Text that a function parses. A value is printed as its {@code toString}. */
+    /** Returns a type whose values are parsed by {@code parser}, and formatted by their {@code toString}. */
     public static <T> SettingType<T> parsed(String expected, Function<String, Optional<T>> parser) {
         return new ParsedType<>(expected, parser);
     }
 
-    /** Text that passes a test. */
+    /** Returns the type of strings that satisfy {@code test}. */
     public static SettingType<String> text(String expected, Predicate<String> test) {
         return new TestedType(expected, test);
     }
 
-    /** A value of a type that is written as text, or {@code ""} for none. */
+    /** Returns an optional variant of a type that is written as a string. The empty string means none. */
     public static <T> SettingType<Optional<T>> orNone(SettingType<T> type) {
         return new OptionalType<>(type);
     }
 
-    /** A list of what a function parses: an array in a settings file, else text separated by commas. */
+    /**
+     * Returns the type of a list whose elements {@code parser} parses. It is written as a TOML array, or as
+     * comma-separated text.
+     */
     public static <T> SettingType<List<T>> list(String expected, Function<String, Optional<T>> parser) {
         return new ListType<>(expected, parser);
     }
@@ -296,7 +308,10 @@ public final class SettingTypes {
         }
     }
 
-    /** The outer {@code Optional} of {@link #parse} says whether the text was valid. The inner one is the value. */
+    /**
+     * The type of an optional value. In the result of {@link #parse}, the outer {@code Optional} is empty for invalid
+     * text, and the inner one for no value.
+     */
     private record OptionalType<T>(SettingType<T> type) implements SettingType<Optional<T>> {
         @Override
         public String expected() {

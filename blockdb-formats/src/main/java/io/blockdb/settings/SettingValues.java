@@ -1,7 +1,7 @@
 package io.blockdb.settings;
 
-/** The values that are in force in a program. */
+/** The effective values of a program's settings. */
 public interface SettingValues {
-    /** The value that the user gave, else the default. */
+    /** Returns the value that the user has given for the setting, or else its default. */
     <T> T get(Setting<T> setting);
 }

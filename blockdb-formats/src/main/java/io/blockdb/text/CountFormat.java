@@ -2,16 +2,19 @@ package io.blockdb.text;
 
 import java.util.Locale;
 
-/** Formats numbers for people. */
+/** Formats counts for human readers. */
 public final class CountFormat {
     private CountFormat() {}
 
-    /** With commas between the thousands. */
+    /** Formats a number with commas as thousands separators. */
     public static String format(long number) {
         return String.format(Locale.ROOT, "%,d", number);
     }
 
-    /** With the noun in the plural, unless it is one. */
+    /**
+     * Formats a count followed by a noun, which is pluralised unless the count is 1: {@code 1 entry},
+     * {@code 2,000 entries}.
+     */
     public static String format(long number, String noun) {
         if (number == 1) {
             return "1 " + noun;

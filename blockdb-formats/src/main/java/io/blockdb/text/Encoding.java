@@ -6,9 +6,9 @@ import java.util.HexFormat;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** How an argument or a line of input represents bytes. */
+/** The encodings in which a command-line argument or a line of input can represent bytes. */
 public enum Encoding {
-    /** UTF-8. */
+    /** Plain text, whose UTF-8 encoding is the bytes. */
     TEXT,
     /** Standard base64 with padding. */
     BASE64,
@@ -16,9 +16,9 @@ public enum Encoding {
     HEX;
 
     /**
-     * Returns the bytes that a text represents.
+     * Decodes {@code written} to bytes.
      *
-     * @param what the name of the decoded text, for the message
+     * @param what the name of the argument or field, for the error message
      * @throws UsageException if the text is not valid in this encoding
      */
     public byte[] decode(String what, String written) {
@@ -38,13 +38,16 @@ public enum Encoding {
         return bytes;
     }
 
-    /** The name in commands, in lower case. */
+    /** Returns the lower-case name, as it is written on the command line. */
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** Decodes base64. Returns null if the text is not valid, or not what an encoder would write. */
+    /**
+     * Decodes base64 strictly. Returns null if the text is invalid, or differs from the canonical encoding of its
+     * bytes.
+     */
     public static byte @Nullable [] canonicalBase64(String written) {
         try {
             byte[] bytes = Base64.getDecoder().decode(written);

@@ -7,8 +7,8 @@ import java.nio.file.NotDirectoryException;
 import java.util.Objects;
 
 /**
- * Puts a failed file operation into words. For the usual failures, the message of the JDK has only the name of the
- * file.
+ * Produces readable messages for failed file operations. For common failures, the JDK's message is only the file's
+ * name.
  */
 public final class FileFailure {
     private FileFailure() {}

@@ -4,21 +4,24 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * A buffer that builds a row or a line of output as bytes, without creating strings. It is reused, so that a row costs
+ * A reusable byte buffer for building a row or line of output without intermediate strings. A row therefore allocates
  * no more than its final array.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: used by one thread at a time.
  */
 public final class OutputLineBuffer {
     private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
 
-    /** The longest escape of one byte in JSON: {@code \}{@code u001f}. */
+    /** The length of the longest JSON escape for one byte, such as {@code \}{@code u001f}. */
     private static final int ESCAPED_MAX = 6;
 
     private byte[] array = new byte[1 << 10];
     private int length;
 
-    /** The bytes so far are {@code array[0, length)}, until the next call. */
+    /**
+     * Returns the backing array without copying it. Its first {@link #length()} bytes are the content, until the buffer
+     * is next modified.
+     */
     public byte[] array() {
         return array;
     }
@@ -27,7 +30,7 @@ public final class OutputLineBuffer {
         return length;
     }
 
-    /** A copy of the bytes so far. */
+    /** Returns a copy of the content. */
     public byte[] toBytes() {
         return Arrays.copyOf(array, length);
     }
@@ -38,7 +41,7 @@ public final class OutputLineBuffer {
     }
 
     public OutputLineBuffer append(byte b) {
-        room(1);
+        ensureCapacity(1);
         array[length++] = b;
         return this;
     }
@@ -49,31 +52,31 @@ public final class OutputLineBuffer {
 
     /** Appends {@code bytes[from, to)}. */
     public OutputLineBuffer append(byte[] bytes, int from, int to) {
-        room(to - from);
+        ensureCapacity(to - from);
         System.arraycopy(bytes, from, array, length, to - from);
         length += to - from;
         return this;
     }
 
-    /** Appends the UTF-8 of a text. */
+    /** Appends a string in UTF-8. */
     public OutputLineBuffer append(String text) {
         return append(text.getBytes(StandardCharsets.UTF_8));
     }
 
     /**
-     * Appends {@code bytes[from, to)}, which are UTF-8, escaped for a string of JSON.
+     * Appends the UTF-8 bytes {@code bytes[from, to)}, escaped for use inside a JSON string.
      *
-     * @return whether all of them are ASCII; other bytes are copied as they are, even if they are not valid UTF-8
+     * @return whether all of the bytes are ASCII. Others are copied unchanged, even if they are not valid UTF-8
      */
     public boolean appendJson(byte[] bytes, int from, int to) {
-        room((long) ESCAPED_MAX * (to - from));
+        ensureCapacity((long) ESCAPED_MAX * (to - from));
         byte[] target = array;
         int at = length;
         int bits = 0;
         for (int i = from; i < to; i++) {
             byte b = bytes[i];
             bits |= b;
-            // Negative: part of a longer character.
+            // A negative byte belongs to a multi-byte UTF-8 character, and needs no escape.
             if ((b >= ' ' || b < 0) && b != '"' && b != '\\') {
                 target[at++] = b;
             } else {
@@ -103,7 +106,7 @@ public final class OutputLineBuffer {
         return at;
     }
 
-    private void room(long more) {
+    private void ensureCapacity(long more) {
         if (length + more > array.length) {
             array = Arrays.copyOf(array, Math.toIntExact(Math.max(2L * array.length, length + more)));
         }

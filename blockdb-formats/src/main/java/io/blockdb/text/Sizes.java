@@ -2,15 +2,15 @@ package io.blockdb.text;
 
 import java.util.Locale;
 
-/** Formats sizes for people: bytes, or a number with KB, MB, GB or TB, each 1,024 times the one before. */
+/** Formats sizes for human readers, in B, KB, MB, GB or TB. The units are powers of 1,024. */
 public final class Sizes {
     private static final String[] UNITS = {"B", "KB", "MB", "GB", "TB"};
 
     private Sizes() {}
 
     /**
-     * The size in the largest unit in which it is at least 1: without decimals if it is an exact multiple, else with
-     * one decimal.
+     * Formats a size in the largest unit that does not exceed it. An exact multiple has no decimal place, and any other
+     * size has one.
      */
     public static String format(long bytes) {
         int unit = 0;

@@ -6,19 +6,19 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A figure of a database, as the server's JSON and the command {@code stats} report it.
+ * The definition of one database statistic, shared by the server's JSON and the {@code stats} command.
  *
- * @param field its name in the server's JSON
+ * @param field the statistic's name in the server's JSON
  * @param column its name in the command's output
- * @param group the object of the server's JSON that holds it
+ * @param group the JSON object that contains it
  * @param cell how the command prints it
- * @param value gives null if the figure is not known
+ * @param value extracts the statistic, and returns null if it is unknown
  */
 public record Statistic(String field, String column, Group group, Cell cell, Function<Stats, @Nullable Object> value) {
-    /** What a verification in the background does not check. */
+    /** The data that background verification (scrubbing) does not check, as a phrase for messages. */
     public static final String SCRUB_LEAVES_OUT = "the roots of proved tables, totals and indexes of fields";
 
-    /** All figures, in the order of the command's columns. */
+    /** All statistics, in the order of the {@code stats} command's columns. */
     public static final List<Statistic> ALL = List.of(
             new Statistic(
                     "data_directory",
@@ -141,7 +141,7 @@ public record Statistic(String field, String column, Group group, Cell cell, Fun
                     Cell.NUMBER,
                     s -> s.pageCache().misses()));
 
-    /** What a figure is about. */
+    /** The category of a statistic, which selects its object in the server's JSON. */
     public enum Group {
         CONFIG,
         LEDGER,
@@ -149,7 +149,7 @@ public record Statistic(String field, String column, Group group, Cell cell, Fun
         BACKGROUND
     }
 
-    /** The type of a column. The command leaves out figures with {@code NONE}. */
+    /** The column type of a statistic in the {@code stats} command, which omits those of type {@code NONE}. */
     public enum Cell {
         TEXT,
         NUMBER,

@@ -2,11 +2,11 @@ package io.blockdb.text;
 
 import io.blockdb.base.TableName;
 
-/** Reads the name of a table that a user has written. */
+/** Parses table names from user input, and reports invalid ones as usage errors. */
 public final class TableNames {
     private TableNames() {}
 
-    /** The table of that name. */
+    /** Parses a table name. Throws a {@link UsageException} if it is invalid. */
     public static TableName parse(String name) {
         try {
             return TableName.of(name);
@@ -15,7 +15,9 @@ public final class TableNames {
         }
     }
 
-    /** The table of that name, which must not be a system table. */
+    /**
+     * Parses the name of a table to write to. Throws a {@link UsageException} if it is invalid or names a system table.
+     */
     public static TableName parseWritable(String name) {
         TableName table = parse(name);
         if (table.isSystem()) {

@@ -3,17 +3,17 @@ package io.blockdb.text;
 import io.blockdb.base.Utf8;
 import java.util.HexFormat;
 
-/** Shows bytes and texts to people. */
+/** Makes bytes and strings safe to display on a terminal. */
 public final class Text {
     private Text() {}
 
-    /** Formats bytes for people: as text, or as {@code 0x} and hex digits if they are not UTF-8. */
+    /** Formats bytes for display: as escaped text if they are valid UTF-8, otherwise as {@code 0x} and hex digits. */
     public static String shown(byte[] bytes) {
         String text = Utf8.decode(bytes);
         return text == null ? "0x" + HexFormat.of().formatHex(bytes) : printable(text);
     }
 
-    /** Makes a text safe to print on one line of a terminal: control characters are escaped as in C. */
+    /** Escapes control characters as in C, so that the string is safe to print on one line of a terminal. */
     public static String printable(String text) {
         int first = 0;
         while (first < text.length() && !unprintable(text.charAt(first))) {
@@ -42,7 +42,8 @@ public final class Text {
     }
 
     /**
-     * Whether a character is a control character, a mark that changes the direction of the text, or a line separator.
+     * Returns whether a character is a control character, a bidirectional formatting mark, or a line or paragraph
+     * separator.
      */
     private static boolean unprintable(char c) {
         return Character.isISOControl(c)

@@ -4,16 +4,16 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 
-/** The lifetime of an entry: seconds, or a number with s, m, h or d. */
+/** Parses and validates an entry's time to live (TTL), which is written in seconds or with the unit s, m, h or d. */
 public final class TimeToLive {
     private static final long SECONDS_MAX = 100L * 366 * 24 * 3600;
 
     private TimeToLive() {}
 
     /**
-     * Returns the seconds of a time such as {@code 90}, {@code 10m}, {@code 2h} or {@code 7d}.
+     * Parses a TTL such as {@code 90}, {@code 10m}, {@code 2h} or {@code 7d}, and returns it in seconds.
      *
-     * @throws UsageException if it is not a time, is zero, or is longer than a hundred years
+     * @throws UsageException if it is malformed, zero, or longer than a hundred years
      */
     public static long parse(String written) {
         int length = written.length();
@@ -34,7 +34,9 @@ public final class TimeToLive {
         return checked(Long.parseLong(digits) * Math.max(unit, 1));
     }
 
-    /** Returns the seconds if they are at least 1 and at most a hundred years. */
+    /**
+     * Returns {@code seconds} unchanged, or throws a {@link UsageException} unless it is from 1 second to 100 years.
+     */
     public static long checked(long seconds) {
         if (seconds < 1 || seconds > SECONDS_MAX) {
             throw new UsageException("a time to live must be from 1 second to 100 years");
@@ -42,7 +44,9 @@ public final class TimeToLive {
         return seconds;
     }
 
-    /** When an entry written now expires, in microseconds since the Unix epoch. */
+    /**
+     * Returns the expiry time of an entry that is written now with the given TTL, in microseconds since the Unix epoch.
+     */
     public static long expiry(InstantSource clock, long seconds) {
         return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()) + seconds * 1_000_000;
     }

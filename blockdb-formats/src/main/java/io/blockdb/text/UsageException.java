@@ -2,11 +2,16 @@ package io.blockdb.text;
 
 import io.blockdb.service.ErrorCode;
 
-/** The command was used wrongly. Thrown before anything is written. */
+/** Signals invalid arguments or input for a command. It is thrown before anything is written. */
 public final class UsageException extends RuntimeException implements ErrorCode.Source {
     private static final long serialVersionUID = 1L;
 
-    /** @param message one sentence that names the argument and the rule, begins in lower case and has no full stop */
+    /**
+     * Creates the exception.
+     *
+     * @param message one sentence that names the argument and the rule that it breaks. It begins in lower case, and has
+     *     no full stop
+     */
     public UsageException(String message) {
         super(message);
     }

@@ -4,17 +4,22 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 
-/** The version of BlockDB and of the JVM. */
+/** Reports the versions of BlockDB and of the JVM. */
 public final class Version {
     private Version() {}
 
-    /** The version, such as {@code 0.1.0}. */
+    /**
+     * Returns BlockDB's version, such as {@code 0.1.0}, or {@code (unpackaged)} if the classes do not come from a
+     * packaged jar.
+     */
     public static String number() {
         String version = Version.class.getPackage().getImplementationVersion();
         return version == null ? "(unpackaged)" : version;
     }
 
-    /** The commit that it was built from, with {@code -dirty} if there were uncommitted changes; or {@code unknown}. */
+    /**
+     * Returns the Git commit of this build, with {@code -dirty} if there were uncommitted changes, or {@code unknown}.
+     */
     private static String revision() {
         try (InputStream in = Version.class.getResourceAsStream("revision.txt")) {
             String text = in == null ? "" : new String(in.readAllBytes(), StandardCharsets.UTF_8).strip();
@@ -24,12 +29,12 @@ public final class Version {
         }
     }
 
-    /** The version with its revision, as the programs print it. */
+    /** Returns the version and the Git revision, as the programs print them. */
     public static String full() {
         return number() + " (revision " + revision() + ")";
     }
 
-    /** The version and vendor of the JVM. */
+    /** Returns the JVM's version and vendor. */
     public static String jvm() {
         return Runtime.version() + " (" + System.getProperty("java.vendor") + ")";
     }

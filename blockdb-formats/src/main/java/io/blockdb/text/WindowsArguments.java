@@ -5,26 +5,33 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The arguments that a launcher for Windows hands over in a variable. {@code java.exe} would expand wildcards, and
- * replace characters outside the system's code page, so that {@code put} would store another value than it was given.
+ * Passes command-line arguments from a Windows launcher through an environment variable. {@code java.exe} would expand
+ * wildcards, and replace characters outside the system's code page, so that {@code put} would store a different value
+ * from the one given.
  */
 public final class WindowsArguments {
-    /** The variable with the command line, without the program's name. */
+    /** The environment variable that holds the command line, without the program's name. */
     public static final String VARIABLE = "_BLOCKDB_ARGUMENTS";
 
     private WindowsArguments() {}
 
-    /** The arguments of {@code main}, or those of the variable if there are none. */
+    /**
+     * Returns the arguments of {@code main}. If there are none and {@link #VARIABLE} is set, returns the arguments in
+     * that variable.
+     */
     public static String[] orElse(String[] given) {
         String line = given.length == 0 ? System.getenv(VARIABLE) : null;
         return line == null ? given : split(line).toArray(new String[0]);
     }
 
-    /** Splits as Microsoft's C library does. Backslashes are escapes only before a quote. */
+    /**
+     * Splits a command line into arguments by the rules of Microsoft's C runtime. Backslashes are escapes only before a
+     * quote.
+     */
     static List<String> split(String line) {
         List<String> words = new ArrayList<>();
         StringBuilder word = new StringBuilder();
-        boolean begun = false;
+        boolean inWord = false;
         boolean quoted = false;
         int backslashes = 0;
         int at = 0;
@@ -42,20 +49,20 @@ public final class WindowsArguments {
                 }
             } else if (!separates) {
                 word.append(c);
-            } else if (begun) {
+            } else if (inWord) {
                 words.add(word.toString());
                 word.setLength(0);
             }
-            begun = !separates;
+            inWord = !separates;
             backslashes = c == '\\' ? backslashes + 1 : 0;
         }
-        if (begun) {
+        if (inWord) {
             words.add(word.toString());
         }
         return words;
     }
 
-    /** The value of the variable for these arguments. */
+    /** Quotes and joins arguments into a value for {@link #VARIABLE}. This is the inverse of {@link #split}. */
     public static String join(List<String> words) {
         return words.stream()
                 .map(word -> '"' + word.replaceAll("(\\\\+)(?=\"|\\z)", "$1$1").replace("\"", "\\\"") + '"')

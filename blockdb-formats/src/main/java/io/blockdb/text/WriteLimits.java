@@ -1,6 +1,9 @@
 package io.blockdb.text;
 
-/** The limits of one write. Checked before a database is opened, so that a refused command changes nothing. */
+/**
+ * The size limits for a write. Commands check them before opening a database, so that a rejected command changes
+ * nothing.
+ */
 public final class WriteLimits {
     public static final int KEY_BYTES = 64_000;
     public static final int VALUE_BYTES = 4 << 20;
@@ -9,7 +12,7 @@ public final class WriteLimits {
 
     private WriteLimits() {}
 
-    /** Returns the key if its length is allowed. */
+    /** Returns the key, or throws a {@link UsageException} if it is empty or too long. */
     public static byte[] key(byte[] key) {
         if (key.length == 0) {
             throw new UsageException("the key is empty");
@@ -21,7 +24,7 @@ public final class WriteLimits {
         return key;
     }
 
-    /** Returns the value if its length is allowed. */
+    /** Returns the value, or throws a {@link UsageException} if it is too long. */
     public static byte[] value(byte[] value) {
         if (value.length > VALUE_BYTES) {
             throw new UsageException("the value has " + CountFormat.format(value.length) + " bytes; at most "

@@ -8,25 +8,29 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * The body of {@code add-checkpoint}. {@link #toString} is its text.
+ * The body of a C2SP tlog-witness {@code add-checkpoint} request. {@link #toString} returns its wire format.
  *
- * @param oldSize the size that the witness has cosigned last, as far as the log knows
- * @param proof the consistency proof from that size to the note's
+ * @param oldSize the tree size of the checkpoint that the witness last cosigned, as far as the submitting log knows
+ * @param proof the consistency proof from that size to the new checkpoint
  * @param note the checkpoint to cosign
  */
 public record AddCheckpointRequest(long oldSize, List<Hash> proof, SignedNote note) {
-    /** The most bytes that a body may have. */
+    /** The maximum length of a request body, in bytes. */
     public static final int LENGTH_MAX = 16 << 10;
 
     private static final String OLD = "old ";
     private static final int PROOF_MAX = 63;
 
-    /** Copies the proof. */
+    /** Makes an unmodifiable copy of the proof. */
     public AddCheckpointRequest {
         proof = List.copyOf(proof);
     }
 
-    /** @throws MalformedException if the body has another form */
+    /**
+     * Parses a request body. It verifies neither the signatures nor the proof.
+     *
+     * @throws MalformedException if the body is malformed
+     */
     public static AddCheckpointRequest parse(byte[] body) throws MalformedException {
         String[] parts = SignedNote.decode(body).split("\n\n", 2);
         List<String> lines = List.of(parts[0].split("\n", -1));

@@ -1,10 +1,11 @@
 package io.blockdb.witness;
 
 /**
- * What a witness answers to an {@link AddCheckpointRequest}.
+ * A witness's response to an {@link AddCheckpointRequest}.
  *
- * @param status one of the constants, which are statuses of HTTP
- * @param body the signature line if it is {@link #COSIGNED}, the size for {@link #OTHER_SIZE}, and otherwise the reason
+ * @param status the HTTP status, which is one of this class's constants
+ * @param body the cosignature line for {@link #COSIGNED}, the witness's tree size for {@link #OTHER_SIZE}, and
+ *     otherwise the reason for the rejection
  */
 public record AddCheckpointResponse(int status, String body) {
     public static final int COSIGNED = 200;
@@ -14,7 +15,7 @@ public record AddCheckpointResponse(int status, String body) {
     public static final int OTHER_SIZE = 409;
     public static final int INCONSISTENT = 422;
 
-    /** The media type of the body. */
+    /** Returns the media type of the body. */
     public String type() {
         return status == OTHER_SIZE ? "text/x.tlog.size" : "text/plain; charset=utf-8";
     }

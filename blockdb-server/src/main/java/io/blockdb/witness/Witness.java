@@ -25,10 +25,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Cosigns a log's checkpoint if it continues the one that was cosigned last. A cosignature is handed out only after its
- * checkpoint is on disk, so the witness never signs two histories of one log.
+ * A transparency log witness, which cosigns a log's checkpoint only if it extends the one cosigned last. The checkpoint
+ * is made durable before its cosignature is returned, so the witness never signs two conflicting histories of a log,
+ * even after a crash.
  *
- * <p>Threading: any thread. Submissions are decided one at a time.
+ * <p>Threading: thread-safe. Submissions are decided one at a time.
  */
 public final class Witness implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(Witness.class);
@@ -39,29 +40,29 @@ public final class Witness implements Closeable {
     private final Environment.Clock clock;
 
     /**
-     * By {@link SignedNote#hashOf} the origin. Replaced as a whole, once it is durable. It keeps logs that are no
-     * longer listed.
+     * The last cosigned checkpoint of each log, keyed by the {@link SignedNote#hashOf} its origin. The map is replaced
+     * as a whole, once the new one is durable. It retains logs that are no longer configured.
      */
     private volatile Map<String, SignedNote> newest;
 
-    /** The logs whose second history was reported. */
+    /** The origin hashes of the logs for which a fork has been logged, so that each is logged only once. */
     @GuardedBy("this")
-    private final Set<String> reported = new HashSet<>();
+    private final Set<String> reportedForks = new HashSet<>();
 
     @GuardedBy("this")
     private boolean closed;
 
     /**
-     * A log that may submit checkpoints. {@link #toString} is what {@link #parse} reads.
+     * A transparency log that may submit checkpoints. {@link #toString} returns the form that {@link #parse} reads.
      *
-     * @param key a key that signs them
-     * @param origin their first line
+     * @param key a public key that signs the log's checkpoints
+     * @param origin the log's identifier, which is the first line of its checkpoints
      */
     public record Log(NoteKey key, String origin) {
         /**
-         * Parses a key. A space and the origin follow if that is not the key's name.
+         * Parses a public key, optionally followed by a space and the origin. The origin defaults to the key's name.
          *
-         * @throws MalformedException if the text is anything else
+         * @throws MalformedException if the key is malformed
          */
         public static Log parse(String text) throws MalformedException {
             String[] parts = text.strip().split(" +", 2);
@@ -86,10 +87,10 @@ public final class Witness implements Closeable {
     }
 
     /**
-     * Opens the witness of a directory, or creates one with a new key.
+     * Opens the witness that is stored in a directory, or creates one there with a new key.
      *
-     * @param name the name of its key
-     * @throws IOException if the directory is in use, or its file is damaged
+     * @param name the name of the witness's key
+     * @throws IOException if another witness uses the directory, or the state file is corrupt
      */
     public static Witness open(Environment environment, Path directory, String name, List<Log> logs)
             throws IOException {
@@ -103,20 +104,23 @@ public final class Witness implements Closeable {
         }
     }
 
-    /** The key with which verifiers check its cosignatures. */
+    /** Returns the public key that verifies this witness's cosignatures. */
     public NoteKey key() {
         return signer.key();
     }
 
-    /** The checkpoint that was cosigned last, with the lines that it came with; null if there is none. */
+    /**
+     * Returns the last cosigned checkpoint of the log with the given origin hash, or null if there is none. It carries
+     * the submitted signatures and this witness's cosignature.
+     */
     public @Nullable SignedNote newest(String originHash) {
         return newest.get(originHash);
     }
 
     /**
-     * Answers the body of {@code add-checkpoint}.
+     * Handles the body of an {@code add-checkpoint} request, and returns the cosignature or a rejection.
      *
-     * @throws IOException if the checkpoint cannot be stored. Nothing is signed then
+     * @throws IOException if the checkpoint cannot be stored. No cosignature is returned then
      */
     public AddCheckpointResponse add(byte[] body) throws IOException {
         try {
@@ -126,7 +130,7 @@ public final class Witness implements Closeable {
                     .filter(log -> log.origin.equals(note.origin()))
                     .toList();
             if (named.isEmpty()) {
-                return refusal(
+                return rejection(
                         AddCheckpointResponse.UNKNOWN_LOG,
                         "this witness does not know the log: ask its operator to add it");
             }
@@ -138,22 +142,23 @@ public final class Witness implements Closeable {
                 }
             }
             if (trusted.isEmpty()) {
-                return refusal(
+                return rejection(
                         AddCheckpointResponse.UNTRUSTED,
                         "no key that this witness has for the log has signed the checkpoint");
             }
             if (request.oldSize() > note.treeSize()) {
-                return refusal(
+                return rejection(
                         AddCheckpointResponse.MALFORMED,
                         "the old size " + request.oldSize() + " exceeds the checkpoint's, " + note.treeSize());
             }
-            // The other lines are evidence for auditors. They give way if there is no room for the cosignature.
+            // Keep all signatures as evidence for auditors. If the note has no space for the cosignature, keep only one
+            // trusted signature.
             boolean full = note.signatures().size() == Checkpoint.SIGNATURES_MAX;
             return decide(request, full ? note.signedBy(trusted.subList(0, 1)) : note);
         } catch (MalformedException e) {
-            return refusal(AddCheckpointResponse.MALFORMED, e.getMessage());
+            return rejection(AddCheckpointResponse.MALFORMED, e.getMessage());
         } catch (ProofException e) {
-            return refusal(AddCheckpointResponse.UNTRUSTED, e.reason());
+            return rejection(AddCheckpointResponse.UNTRUSTED, e.reason());
         }
     }
 
@@ -162,19 +167,19 @@ public final class Witness implements Closeable {
         if (closed) {
             throw new IOException("the witness is closed");
         }
-        String log = SignedNote.hashOf(note.origin());
-        SignedNote last = newest.get(log);
+        String originHash = SignedNote.hashOf(note.origin());
+        SignedNote last = newest.get(originHash);
         long size = last == null ? 0 : last.treeSize();
         Hash root = last == null ? MerkleTree.EMPTY_ROOT : last.root();
         if (request.oldSize() != size) {
             return new AddCheckpointResponse(AddCheckpointResponse.OTHER_SIZE, size + "\n");
         }
         if (!new ConsistencyProof(size, note.treeSize(), request.proof()).proves(root, note.root())) {
-            // Anybody can send a wrong proof. Only the log can sign two roots for one size.
-            if (note.treeSize() == size && !note.root().equals(root) && reported.add(log)) {
+            // Anyone can send an invalid proof, but two signed roots of the same size prove that the log has forked.
+            if (note.treeSize() == size && !note.root().equals(root) && reportedForks.add(originHash)) {
                 LOG.error("the log {} has signed two histories. First:\n{}Now:\n{}", note.origin(), last, note);
             }
-            return refusal(
+            return rejection(
                     AddCheckpointResponse.INCONSISTENT,
                     "the checkpoint of size " + note.treeSize() + " is not proved to continue the one of size " + size
                             + " that this witness has cosigned");
@@ -182,14 +187,14 @@ public final class Witness implements Closeable {
         SignedNote.Line line = signer.cosign(note, clock.instant().getEpochSecond());
         if (last == null || note.treeSize() > size) {
             Map<String, SignedNote> next = new TreeMap<>(newest);
-            next.put(log, note.with(List.of(line)));
+            next.put(originHash, note.with(List.of(line)));
             files.store(next.values());
             newest = next;
         }
         return new AddCheckpointResponse(AddCheckpointResponse.COSIGNED, line.toString());
     }
 
-    private static AddCheckpointResponse refusal(int status, String reason) {
+    private static AddCheckpointResponse rejection(int status, String reason) {
         return new AddCheckpointResponse(status, reason + "\n");
     }
 

@@ -24,10 +24,11 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * The directory of a witness (formats.md). One file has the private key and all that it has cosigned last. So no lost
- * or half-restored file can leave a key that has forgotten a log.
+ * The persistent state of a witness (see docs/internals/formats.md). A single file holds both the private key and the
+ * last cosigned checkpoint of every log. A lost file or a partial restore therefore cannot leave the key without its
+ * checkpoints.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: used by one thread at a time.
  */
 final class WitnessFiles implements Closeable {
     static final String STATE = "witness.state";
@@ -47,7 +48,7 @@ final class WitnessFiles implements Closeable {
         this.lock = lock;
     }
 
-    /** Creates the directory if it is missing, and locks it. */
+    /** Creates the witness's directory if it is missing, and locks it. Throws if another witness holds the lock. */
     static WitnessFiles lock(FileSystem fileSystem, Path directory) throws IOException {
         fileSystem.createDirectories(directory);
         FileSystem.Lock lock = fileSystem.lock(directory.resolve(LOCK), false);
@@ -57,7 +58,10 @@ final class WitnessFiles implements Closeable {
         return new WitnessFiles(fileSystem, directory, lock);
     }
 
-    /** Reads the key and the notes, or draws a key if there is no file. All is durable when this returns. */
+    /**
+     * Loads the key and returns the stored checkpoints, or generates a key if there is no state file. The state is
+     * durable when this method returns.
+     */
     List<SignedNote> load(Environment.Randomness randomness) throws IOException {
         List<SignedNote> notes = List.of();
         if (fileSystem.exists(directory.resolve(STATE))) {
@@ -66,7 +70,7 @@ final class WitnessFiles implements Closeable {
             randomness.fill(seed);
             syncAncestors();
         }
-        store(notes); // A process may have died between its rename and the sync of the directory.
+        store(notes); // Rewrite, in case a crash left the last rename without a directory sync.
         return notes;
     }
 
@@ -84,12 +88,12 @@ final class WitnessFiles implements Closeable {
         Path path = directory.resolve(STATE);
         byte[] bytes = new byte[Math.toIntExact(fileSystem.size(path))];
         try (ReadableFile file = fileSystem.openForReading(path)) {
-            int unused = file.read(0, bytes, 0, bytes.length); // The checksum finds a short read.
+            int unused = file.read(0, bytes, 0, bytes.length); // The checksum detects a short read.
         }
         int end = bytes.length - Hash.LENGTH;
         if (end < MAGIC.length + seed.length
                 || !MerkleTree.leafHash(bytes, 0, end).matches(bytes, end)) {
-            throw damaged(bytes.length, "its checksum is wrong");
+            throw corruption(bytes.length, "its checksum is wrong");
         }
         if (!Arrays.equals(bytes, 0, MAGIC.length, MAGIC, 0, MAGIC.length)) {
             throw new IOException(path + " has a format that this version does not know: use a newer one");
@@ -103,13 +107,13 @@ final class WitnessFiles implements Closeable {
             try {
                 notes.add(SignedNote.parse(SignedNote.decode(note)));
             } catch (MalformedException e) {
-                throw damaged(bytes.length, e.getMessage());
+                throw corruption(bytes.length, e.getMessage());
             }
         }
         return notes;
     }
 
-    private CorruptionException damaged(int length, String found) {
+    private CorruptionException corruption(int length, String found) {
         return new CorruptionException(
                 directory.resolve(STATE).toString(),
                 0,
@@ -122,7 +126,10 @@ final class WitnessFiles implements Closeable {
         return seed.clone();
     }
 
-    /** Replaces the notes. If this throws, the old or the new ones may be found later. */
+    /**
+     * Atomically and durably replaces the stored checkpoints. If it throws, a later load may find either the old or the
+     * new ones.
+     */
     void store(Collection<SignedNote> notes) throws IOException {
         ByteArrayOutputStream content = new ByteArrayOutputStream();
         content.writeBytes(MAGIC);

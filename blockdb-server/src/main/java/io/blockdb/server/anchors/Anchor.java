@@ -4,42 +4,48 @@ import io.blockdb.anchors.AnchorAcceptance;
 import java.io.IOException;
 
 /**
- * A place outside the operator's control that takes checkpoints.
+ * An external service, outside the operator's control, to which checkpoints are published.
  *
- * <p>Threading: one thread makes all calls but {@link #warning}, for all ledgers. A call blocks for a bounded time, and
- * ends at an interrupt.
+ * <p>Threading: one thread makes the calls of {@link #check} and {@link #send} for all ledgers. They block for a
+ * bounded time, and end when interrupted. The other methods may be called from any thread.
  */
 public interface Anchor {
-    /** What the anchor is. */
+    /** Returns the type of service, such as a locked bucket or a witness. */
     AnchorAcceptance.Kind kind();
 
-    /** Its name in files, metrics and messages. It has no white space, and no other anchor has it. */
+    /** Returns the anchor's name in files, metrics and messages. It is unique, and contains no white space. */
     default String name() {
         return kind().toString();
     }
 
-    /** Where it is. It is never shown, because it may contain a secret. */
+    /**
+     * Returns the anchor's address. Only its hash is stored, and it is never shown, because it may contain a secret.
+     */
     String address();
 
     /**
-     * Checks that the anchor can be relied on, and that it knows no other history. A server calls this when it begins
-     * to send for a ledger, until it succeeds, and also if there is nothing new.
+     * Verifies that the anchor is reliable and holds no conflicting history. The server calls this method whenever it
+     * starts publishing a ledger, even without a new checkpoint, and repeats it until it succeeds.
      *
-     * @throws InconsistentException if the anchor knows another history
+     * @throws InconsistentException if the anchor holds a conflicting history
      */
     default void check(AnchorSubmission submission) throws IOException {}
 
-    /** Why it may protect less than it seems, although it takes checkpoints, and what to do; or empty. */
+    /**
+     * Returns a warning with advice if the anchor accepts checkpoints but may not protect them fully, otherwise an
+     * empty string.
+     */
     default String warning() {
         return "";
     }
 
     /**
-     * Hands a checkpoint over. After a failure or a change of the leader, the same one may come again.
+     * Publishes a checkpoint. The same checkpoint may be sent again after a failure or a leader change.
      *
-     * @return the evidence that {@link AnchorAcceptance.Kind} describes
-     * @throws InconsistentException if the anchor knows another history. That is an alarm
-     * @throws IOException if the anchor has not accepted it for another reason. The message is shown in {@code /health}
+     * @return the anchor's evidence of acceptance, in the form that {@link AnchorAcceptance.Kind} describes
+     * @throws InconsistentException if the anchor holds a conflicting history, which raises an alarm
+     * @throws IOException if the anchor has not accepted the checkpoint for another reason. The message is shown in
+     *     {@code /health}
      */
     byte[] send(AnchorSubmission submission) throws IOException;
 }

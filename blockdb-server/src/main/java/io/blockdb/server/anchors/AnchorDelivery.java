@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings the checkpoints of one ledger to one anchor, and tries again after a failure.
+ * The background task that sends one ledger's checkpoints to one anchor, and retries failures with backoff.
  *
- * <p>Threading: {@link #attempt} in the anchor's thread, the rest in any.
+ * <p>Threading: {@link #attempt} runs on the anchor's thread. The other methods are thread-safe.
  */
 final class AnchorDelivery {
     private static final Logger LOG = LoggerFactory.getLogger(AnchorDelivery.class);
@@ -29,44 +29,50 @@ final class AnchorDelivery {
     final Anchor anchor;
     final Duty duty;
     private final AnchoredLedger ledger;
-    private final String address;
+    private final String addressHash;
 
     private volatile AnchorFailure failure = AnchorFailure.NONE;
     private volatile boolean checked;
 
-    /** The oldest block that the anchor lacks, and when a report first found that. */
-    private long lacking = -1;
+    /** The height of the oldest block that is not yet anchored, as of the last status query, or -1 before the first. */
+    private long unanchoredHeight = -1;
 
-    private long lackingSince;
+    /** When a status query first found {@link #unanchoredHeight} unanchored, in microseconds since the Unix epoch. */
+    private long unanchoredSinceMicros;
 
-    /** @param look how often it looks for a new checkpoint */
-    AnchorDelivery(Anchor anchor, AnchoredLedger ledger, Duration look, Duration interval) {
+    /**
+     * Creates the task without starting it.
+     *
+     * @param pollInterval how often the task checks for a new checkpoint
+     * @param interval the anchoring interval, which is also the longest pause between retries
+     */
+    AnchorDelivery(Anchor anchor, AnchoredLedger ledger, Duration pollInterval, Duration interval) {
         this.anchor = anchor;
         this.ledger = ledger;
-        this.address = UUID.nameUUIDFromBytes(anchor.address().getBytes(UTF_8))
+        this.addressHash = UUID.nameUUIDFromBytes(anchor.address().getBytes(UTF_8))
                 .toString()
                 .replace("-", "")
                 .substring(0, 16);
         this.duty = new Duty("anchor:" + anchor.name(), "sending checkpoints to " + anchor.name(), this::attempt)
-                .every(look)
+                .every(pollInterval)
                 .retryAfter(Duration.ofSeconds(1), interval)
                 .awaitedWhen(() -> ledger.offered() == null)
                 .behind("blocks", () -> Math.max(0, ledger.blocks() - acceptedBlocks()));
     }
 
-    /** The newest checkpoint that the anchor has accepted, or null. */
+    /** Returns the newest checkpoint that the anchor has accepted at its current address, or null if there is none. */
     @Nullable
     AnchoredCheckpoint accepted() {
         for (AnchoredCheckpoint each : ledger.newest()) {
             AnchorAcceptance acceptance = each.by(anchor.name());
-            if (acceptance != null && acceptance.address().equals(address)) {
+            if (acceptance != null && acceptance.address().equals(addressHash)) {
                 return each;
             }
         }
         return null;
     }
 
-    /** False if the last attempt has failed. */
+    /** Returns false if the last delivery attempt failed, otherwise true. */
     boolean works() {
         return failure.problem().isEmpty();
     }
@@ -76,7 +82,7 @@ final class AnchorDelivery {
         return accepted == null ? 0 : accepted.size();
     }
 
-    /** Sends the ledger's checkpoint, unless the anchor has it. */
+    /** Sends the ledger's offered checkpoint and records the acceptance, unless the anchor already has it. */
     private StepResult attempt() throws IOException {
         Checkpoint checkpoint = ledger.offered();
         if (checkpoint == null) {
@@ -93,7 +99,7 @@ final class AnchorDelivery {
             if (size < checkpoint.treeSize()) {
                 String evidence = Base64.getEncoder().encodeToString(anchor.send(submission));
                 AnchorAcceptance acceptance =
-                        new AnchorAcceptance(anchor.kind(), anchor.name(), address, ledger.now(), evidence);
+                        new AnchorAcceptance(anchor.kind(), anchor.name(), addressHash, ledger.now(), evidence);
                 ledger.add(new AnchoredCheckpoint(checkpoint, List.of(acceptance)));
             }
             failure = AnchorFailure.NONE;
@@ -109,7 +115,7 @@ final class AnchorDelivery {
                         now.problem(),
                         AnchorFailure.ALARM_ADVICE);
             }
-            // An outage must not end an alarm.
+            // Keep an alarm when a later attempt fails for another reason, such as an outage.
             if (!ledger.isClosed() && (now.alarm() || !before.alarm())) {
                 failure = now;
             }
@@ -117,34 +123,42 @@ final class AnchorDelivery {
         }
     }
 
-    /** @param ofLedger what keeps all anchors from getting a checkpoint */
+    /**
+     * Returns the failure to report for this anchor. Its own alarm takes precedence, then the ledger's failure, and
+     * then its own other failure.
+     *
+     * @param ofLedger the failure that prevents taking a checkpoint for any anchor, or {@link AnchorFailure#NONE}
+     */
     AnchorFailure failure(AnchorFailure ofLedger) {
         AnchorFailure own = failure;
         return own.alarm() || ofLedger.problem().isEmpty() ? own : ofLedger;
     }
 
-    /** Takes over what the leader has found. */
+    /** Replaces this anchor's failure with the one that the leader reports, so that followers show it too. */
     void adoptLeaderFailure(AnchorFailure ofLeader) {
         failure = ofLeader;
     }
 
-    /** A block with a time in the future counts from its first report, so that the alert still fires. */
+    /**
+     * Returns the age of the block at {@code height}, or 0 if it does not exist. A block with a future timestamp ages
+     * from its first status query, so that the alert still fires.
+     */
     private synchronized long ageSeconds(long height) {
         long written = ledger.timeOf(height);
         if (written < 0) {
             return 0;
         }
-        if (height != lacking) {
-            lacking = height;
-            lackingSince = ledger.now();
+        if (height != unanchoredHeight) {
+            unanchoredHeight = height;
+            unanchoredSinceMicros = ledger.now();
         }
-        return TimeUnit.MICROSECONDS.toSeconds(Math.max(0, ledger.now() - Math.min(written, lackingSince)));
+        return TimeUnit.MICROSECONDS.toSeconds(Math.max(0, ledger.now() - Math.min(written, unanchoredSinceMicros)));
     }
 
     AnchorStatus status(int shard, AnchorFailure ofLedger) {
         AnchoredCheckpoint accepted = accepted();
         long blocks = accepted == null ? 0 : accepted.size();
-        AnchorFailure shown = failure(ofLedger);
+        AnchorFailure reported = failure(ofLedger);
         return new AnchorStatus(
                 shard,
                 anchor.name(),
@@ -154,7 +168,7 @@ final class AnchorDelivery {
                         ? 0
                         : Objects.requireNonNull(accepted.by(anchor.name())).time(),
                 ageSeconds(blocks),
-                shown.problem(),
-                shown.alarm());
+                reported.problem(),
+                reported.alarm());
     }
 }

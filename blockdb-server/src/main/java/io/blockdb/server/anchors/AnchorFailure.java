@@ -3,15 +3,18 @@ package io.blockdb.server.anchors;
 import io.blockdb.server.config.FileErrorText;
 
 /**
- * Why an anchor lacks a checkpoint.
+ * The reason why an anchor has not received a checkpoint.
  *
- * @param problem one short line; empty if nothing is wrong
- * @param alarm whether the anchor knows another history
+ * @param problem a short, single-line description, or empty if nothing has failed
+ * @param alarm whether the anchor holds a conflicting history
  */
 record AnchorFailure(String problem, boolean alarm) {
     static final AnchorFailure NONE = new AnchorFailure("", false);
 
-    /** A forger can record a restore too, so only the operator and the auditor may end an alarm. */
+    /**
+     * The advice that accompanies an alarm. A recorded restore does not clear the alarm, because an attacker could
+     * record one too. Only the operator and the auditor may resolve it.
+     */
     static final String ALARM_ADVICE = "Run 'audit', and give its output to your auditor. If a restore or an older copy"
             + " of the data directory is the cause, repeat the erasures, holds and revoked rights of the lost blocks."
             + " Then move anchors/ out of each data directory, choose a new prefix in anchors.bucket, and restart."
@@ -19,7 +22,10 @@ record AnchorFailure(String problem, boolean alarm) {
 
     private static final int LENGTH_MAX = 400;
 
-    /** The message may quote a remote party. */
+    /**
+     * Converts an exception. Its message is truncated and its control characters are replaced, because it may quote a
+     * remote service.
+     */
     static AnchorFailure of(Throwable failure) {
         String line = FileErrorText.text(failure).replaceAll("\\p{C}", " ");
         return new AnchorFailure(

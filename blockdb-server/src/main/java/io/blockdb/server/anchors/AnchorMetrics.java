@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
-/** The metrics of the anchors. */
+/** Exports the status of each anchor as gauges, labelled by anchor and, with shards, by shard. */
 record AnchorMetrics(AnchorScheduler anchors, boolean sharded) {
     void bindTo(Metrics metrics) {
         add(metrics, "age_seconds", "Age of the oldest block not yet anchored.", AnchorStatus::ageSeconds);

@@ -30,48 +30,48 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The schedule of all anchors. One thread takes the checkpoints, and each anchor has a thread that sends them. So no
- * write waits for an anchor, and no anchor for another one.
+ * Runs the anchoring of all of a server's ledgers. One thread takes the checkpoints, and each anchor has its own thread
+ * that sends them. A slow anchor therefore delays neither writes nor other anchors.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class AnchorScheduler implements AutoCloseable {
-    /** How many stamps one answer has. */
+    /** The maximum number of timestamps in one response, to a client or to another member. */
     public static final int STAMPS_OF_PAGE = 20;
 
     private final List<Anchor> anchors;
     private final List<AnchoredLedger> ledgers;
 
-    /** Whether checkpoints wait for a continuous backup. */
-    private final boolean followsBackup;
+    /** Whether checkpoints are held back until the continuous backup has their blocks. */
+    private final boolean waitsForBackup;
 
-    /** One for the checkpoints and one for each anchor. All ledgers share them. */
+    /** The thread that takes checkpoints, followed by one thread per anchor. All ledgers share them. */
     private final List<ScheduledExecutorService> threads = new ArrayList<>();
 
     /**
-     * Prepares the anchors of the table {@code [anchors]}. Nothing is sent before {@link #start}.
+     * Sets up the anchors that the {@code [anchors]} settings name. Nothing is sent before {@link #start}.
      *
-     * @param further anchors that have settings of their own
+     * @param additional anchors that the caller has set up, such as witnesses
      * @throws IOException if a setting names a file that cannot be used
      */
     public AnchorScheduler(
             ServerConfig config,
             Node node,
             Environment environment,
-            List<Anchor> further,
+            List<Anchor> additional,
             BackupProgress backup,
             NodeDuties duties)
             throws IOException {
         this.anchors = new ArrayList<>(configured(config, environment));
-        anchors.addAll(further);
+        anchors.addAll(additional);
         Duration interval = config.get(AnchorSettings.INTERVAL);
         this.ledgers = IntStream.range(0, config.get(ClusterSettings.SHARDS))
                 .mapToObj(shard -> new AnchoredLedger(
                         shard, node, environment, config.get(DatabaseSettings.DATA_DIR), interval, anchors, backup))
                 .toList();
-        this.followsBackup = !anchors.isEmpty() && !backup.equals(BackupProgress.NONE);
-        node.answerAbout(AnchorUpdate.TOPIC, this::answerMember);
-        node.answerAbout(AnchorUpdate.HurryRequest.HURRY_TOPIC, this::hurryForMember);
+        this.waitsForBackup = !anchors.isEmpty() && !backup.equals(BackupProgress.NONE);
+        node.answerAbout(AnchorUpdate.TOPIC, this::serveUpdateRequest);
+        node.answerAbout(AnchorUpdate.HurryRequest.HURRY_TOPIC, this::serveHurryRequest);
         if (!anchors.isEmpty()) {
             threads.add(Duty.sharedThread("anchors"));
             anchors.forEach(anchor -> threads.add(Duty.sharedThread("anchor-" + anchor.name())));
@@ -98,14 +98,14 @@ public final class AnchorScheduler implements AutoCloseable {
         return anchors;
     }
 
-    private CompletableFuture<byte[]> answerMember(byte[] bytes) {
+    private CompletableFuture<byte[]> serveUpdateRequest(byte[] bytes) {
         return CompletableFuture.supplyAsync(() -> AnchorUpdate.UpdateRequest.decode(bytes))
-                .thenComposeAsync(question -> Task.now(() -> ledgers.get(question.shard())
-                        .updateAfter(question.after())
+                .thenComposeAsync(request -> Task.now(() -> ledgers.get(request.shard())
+                        .updateAfter(request.after())
                         .encode()));
     }
 
-    private CompletableFuture<byte[]> hurryForMember(byte[] bytes) {
+    private CompletableFuture<byte[]> serveHurryRequest(byte[] bytes) {
         return Task.later(work -> DaemonThreads.start("blockdb-anchors-hurry", work), () -> {
             AnchorUpdate.HurryRequest request = AnchorUpdate.HurryRequest.decode(bytes);
             AnchoredLedger ledger = ledgers.get(request.shard());
@@ -115,17 +115,20 @@ public final class AnchorScheduler implements AutoCloseable {
     }
 
     /**
-     * Says that a caller needs the first blocks of a ledger anchored, so their checkpoint does not wait for the backup.
-     * If it has been taken, this waits a few seconds for the anchors. So the caller gets what it would have got without
-     * a backup.
+     * Requests that the first {@code blocks} blocks of a shard be anchored without waiting for the continuous backup.
+     * If a checkpoint that covers them has already been taken, this method waits a few seconds for the anchors to
+     * accept it. The backup therefore does not delay a witnessed or timestamped receipt.
      */
     public void hurry(int shard, long blocks) throws IOException {
-        if (followsBackup) {
+        if (waitsForBackup) {
             ledgers.get(shard).hurry(blocks);
         }
     }
 
-    /** The warnings of the anchors that this server has sent to. */
+    /**
+     * Returns the {@link Anchor#warning} texts of all anchors, joined by semicolons, or an empty string if there are
+     * none.
+     */
     String doubts() {
         return anchors.stream()
                 .map(Anchor::warning)
@@ -133,7 +136,7 @@ public final class AnchorScheduler implements AutoCloseable {
                 .collect(Collectors.joining("; "));
     }
 
-    /** Begins to send, as soon as a ledger is open. */
+    /** Starts the background tasks, which publish each ledger's checkpoints once that ledger is open. */
     public void start() {
         for (AnchoredLedger ledger : ledgers) {
             for (int i = 0; i < threads.size(); i++) {
@@ -144,7 +147,7 @@ public final class AnchorScheduler implements AutoCloseable {
         }
     }
 
-    /** Shows the state of the anchors as metrics and warnings. */
+    /** Registers the anchors' metrics and health warnings. */
     public void bindTo(Metrics metrics, Warnings warnings) {
         warnings.derive("anchor_doubt", this::doubts);
         new AnchorMetrics(this, ledgers.size() > 1).bindTo(metrics);
@@ -153,7 +156,7 @@ public final class AnchorScheduler implements AutoCloseable {
                 () -> describe(each -> !each.alarm() && !each.problem().isEmpty(), "is failing"));
     }
 
-    /** Says which anchor knows another history, and what to do; empty if none does. */
+    /** Returns a message with advice if an anchor holds a conflicting history, otherwise an empty string. */
     public String alarm() {
         String found = describe(AnchorStatus::alarm, "knows another history");
         return found.isEmpty() ? "" : found + ". " + AnchorFailure.ALARM_ADVICE;
@@ -168,28 +171,32 @@ public final class AnchorScheduler implements AutoCloseable {
                 .orElse("");
     }
 
-    /** Each anchor with each ledger that this server holds. */
+    /** Returns the status of each anchor for each ledger of which this server has a replica. */
     public List<AnchorStatus> status() {
         return ledgers.stream().flatMap(ledger -> ledger.status().stream()).toList();
     }
 
-    /** As {@link AnchorFiles#newest}, from memory. Empty if the server has no anchors, or does not hold the ledger. */
+    /**
+     * Returns the newest checkpoint that each anchor has accepted for a shard, largest first, from memory. Empty if the
+     * server has no anchors or no replica of the shard.
+     */
     public List<AnchoredCheckpoint> newest(int shard) {
         return ledgers.get(shard).newest();
     }
 
-    /** The stored evidence of a ledger that this server holds. */
+    /** Returns the files that store the anchors' evidence for a shard, of which this server must have a replica. */
     public AnchorFiles files(int shard) throws IOException {
         return ledgers.get(shard).files();
     }
 
     /**
-     * Sends the checkpoints that have waited for the backup's last upload, and ends the requests in progress. The rest
-     * is sent after the next start.
+     * Stops anchoring, and interrupts requests in progress. With a continuous backup, it first releases the checkpoints
+     * that the final upload covers, and waits briefly for their delivery. Other blocks are anchored after the next
+     * start.
      */
     @Override
     public void close() {
-        if (followsBackup) {
+        if (waitsForBackup) {
             long begin = System.nanoTime();
             ledgers.forEach(AnchoredLedger::release);
             ledgers.forEach(ledger -> ledger.awaitDelivery(0, begin));

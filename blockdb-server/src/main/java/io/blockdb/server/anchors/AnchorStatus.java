@@ -3,16 +3,16 @@ package io.blockdb.server.anchors;
 import io.blockdb.anchors.AnchorAcceptance;
 
 /**
- * How far one anchor is with one ledger.
+ * The progress of one anchor for one ledger.
  *
- * @param shard the ledger; 0 if there is one
- * @param name as {@link Anchor#name}
- * @param kind what the anchor is
- * @param blocks the size of the newest checkpoint that it has accepted; 0: none
- * @param acceptedAt when it did, in microseconds; 0: never
- * @param ageSeconds the age of the oldest block that it lacks; 0 if it lacks none
- * @param problem why the last attempt failed; empty if it did not
- * @param alarm whether the problem is that the anchor knows another history
+ * @param shard the ledger's shard number, or 0 without shards
+ * @param name the anchor's {@link Anchor#name}
+ * @param kind the type of service
+ * @param blocks the block count of the newest checkpoint that the anchor has accepted, or 0 if there is none
+ * @param acceptedAt when it accepted that checkpoint, in microseconds since the Unix epoch, or 0 if there is none
+ * @param ageSeconds the age of the oldest block that is not yet anchored, or 0 if all are
+ * @param problem why the last attempt failed, or empty if it succeeded
+ * @param alarm whether the problem is that the anchor holds a conflicting history
  */
 public record AnchorStatus(
         int shard,
@@ -23,7 +23,7 @@ public record AnchorStatus(
         long ageSeconds,
         String problem,
         boolean alarm) {
-    /** One of {@code ok}, {@code failing} and {@code inconsistent}. */
+    /** Returns {@code ok}, {@code failing}, or {@code inconsistent} for an alarm. */
     public String state() {
         return alarm ? "inconsistent" : problem.isEmpty() ? "ok" : "failing";
     }

@@ -9,20 +9,22 @@ import io.blockdb.service.Task;
 import java.io.IOException;
 
 /**
- * A checkpoint on its way to an anchor.
+ * A checkpoint to be sent to an anchor, with the ledger from which consistency proofs are built.
  *
- * @param shard the number of its ledger; 0 if there is one
- * @param ledger this server's replica of that ledger
- * @param checkpoint signed by a majority in a cluster. All anchors get the same one
- * @param accepted the size of the newest checkpoint that this anchor is known to have accepted; 0: none
+ * @param shard the ledger's shard number, or 0 without shards
+ * @param ledger this server's replica of the ledger
+ * @param checkpoint the checkpoint, which all anchors get. In a cluster, a majority of the members has signed it
+ * @param accepted the block count of the newest checkpoint that this anchor is known to have accepted, or 0 if there is
+ *     none
  */
 public record AnchorSubmission(int shard, Node ledger, Checkpoint checkpoint, long accepted) {
     /**
-     * Proves that the checkpoint continues the ledger's first blocks.
+     * Returns a consistency proof from the ledger's first {@code size} blocks to the checkpoint.
      *
-     * @param size the size that the anchor has
-     * @throws InconsistentException if the ledger has fewer blocks
-     * @throws IOException if only the checkpoint has fewer, because another leader has sent a newer one
+     * @param size the block count of the anchor's newest checkpoint
+     * @throws InconsistentException if the ledger has fewer than {@code size} blocks
+     * @throws IOException if the ledger has enough blocks but the checkpoint does not, because another leader has sent
+     *     a newer one
      */
     public ConsistencyProof proofFrom(long size) throws IOException {
         if (size > checkpoint.treeSize()) {
@@ -33,9 +35,9 @@ public record AnchorSubmission(int shard, Node ledger, Checkpoint checkpoint, lo
     }
 
     /**
-     * Checks that a checkpoint has the root of the ledger's first blocks.
+     * Verifies that the ledger extends {@code other}, by comparing its Merkle root at that block count.
      *
-     * @throws InconsistentException if it has another one
+     * @throws InconsistentException if the roots differ, or the ledger is shorter
      */
     public void requireContinues(Checkpoint other) throws IOException {
         if (!databaseWithBlocks(ledger, other.treeSize())
@@ -47,7 +49,10 @@ public record AnchorSubmission(int shard, Node ledger, Checkpoint checkpoint, lo
         }
     }
 
-    /** A replica may lag, so it catches up before a missing block counts. */
+    /**
+     * Returns the database, or throws an {@link InconsistentException} if it has fewer than {@code size} blocks. A
+     * replica may only be lagging, so it first catches up with the leader.
+     */
     private static BlockDb databaseWithBlocks(Node ledger, long size) throws IOException {
         if (blocks(ledger) < size) {
             Task.await(ledger.awaitCurrent(Consistency.LINEARIZABLE, 0));

@@ -16,23 +16,29 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the leader of a ledger tells the other members about the anchors. So every member has the evidence and shows an
- * alarm, and a new leader sends nothing again.
+ * The anchoring state that a ledger's leader sends to the other members. With it, every member stores the evidence and
+ * shows alarms, and a new leader does not resend accepted checkpoints.
  *
- * @param troubles by the name of the anchor
- * @param newest the newest checkpoint of each anchor
- * @param stamps a page of the stamps that are kept for ever
- * @param stampsUpTo the member has all of those up to this size now
+ * @param troubles the failure of each anchor, keyed by its name
+ * @param newest the newest checkpoint that each anchor has accepted
+ * @param stamps one page of the permanently kept timestamps
+ * @param stampsUpTo the block count up to which the recipient now has all of those timestamps
  */
 record AnchorUpdate(
         Map<String, AnchorFailure> troubles,
         List<AnchoredCheckpoint> newest,
         List<AnchoredCheckpoint> stamps,
         long stampsUpTo) {
-    /** How a question for them begins. A member of a release without anchors refuses it as an unknown request. */
+    /**
+     * The prefix of an encoded {@link UpdateRequest}. A member of a release without anchors rejects it as an unknown
+     * request.
+     */
     static final String TOPIC = "\0\0\0\7ANCHORS";
 
-    /** A member asks for the news of a shard, with the stamps of more than {@code after} blocks. */
+    /**
+     * A member's request for a shard's {@link AnchorUpdate}, with the timestamps of checkpoints of more than
+     * {@code after} blocks.
+     */
     record UpdateRequest(int shard, long after) {
         byte[] encode() {
             return ByteBuffer.allocate(TOPIC.length() + Integer.BYTES + Long.BYTES)
@@ -48,7 +54,10 @@ record AnchorUpdate(
         }
     }
 
-    /** Asks the leader to send some blocks of a shard without waiting for the backup, and for the news after that. */
+    /**
+     * A request that the leader anchor the first {@code blocks} blocks of a shard without waiting for the backup. The
+     * response is the resulting {@link AnchorUpdate}.
+     */
     record HurryRequest(int shard, long blocks) {
         static final String HURRY_TOPIC = "anchors-hurry?";
 
@@ -90,7 +99,7 @@ record AnchorUpdate(
     static AnchorUpdate decode(byte[] bytes) throws IOException {
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
         Map<String, AnchorFailure> troubles = new HashMap<>();
-        for (int left = in.readInt(); left > 0; left--) {
+        for (int remaining = in.readInt(); remaining > 0; remaining--) {
             troubles.put(in.readUTF(), new AnchorFailure(in.readUTF(), in.readBoolean()));
         }
         return new AnchorUpdate(troubles, records(in), records(in), in.readLong());
@@ -99,7 +108,7 @@ record AnchorUpdate(
     private static List<AnchoredCheckpoint> records(DataInputStream in) throws IOException {
         List<AnchoredCheckpoint> records = new ArrayList<>();
         try {
-            for (int left = in.readInt(); left > 0; left--) {
+            for (int remaining = in.readInt(); remaining > 0; remaining--) {
                 records.add(AnchoredCheckpoint.parse(new String(in.readNBytes(in.readInt()), UTF_8)));
             }
         } catch (MalformedException e) {

@@ -26,21 +26,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides which checkpoint of one ledger the anchors get, and keeps what they have accepted.
+ * The anchoring state of one ledger. On the leader or a standalone server, it takes a checkpoint at each interval, and
+ * offers it to all anchors. On a follower, it copies the leader's state. Both store what the anchors have accepted.
  *
- * <p>Threading: {@link #poll} in the schedule's thread, the rest in any.
+ * <p>Threading: {@link #poll} runs on the scheduler's checkpoint thread. The other non-private methods are thread-safe.
  */
 final class AnchoredLedger {
     private static final Logger LOG = LoggerFactory.getLogger(AnchoredLedger.class);
 
-    /** How often the duties look for work. That costs no request. */
-    private static final Duration LOOK = Duration.ofMillis(250);
+    /** How often the background tasks check for work. The check itself sends no request. */
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
-    /** A new leader must not wait long because of what has failed before. */
-    private static final Duration PAUSE_MAX = Duration.ofSeconds(10);
+    /**
+     * The longest pause before retrying to take a checkpoint. It is short, so that earlier failures do not delay a new
+     * leader.
+     */
+    private static final Duration RETRY_PAUSE_MAX = Duration.ofSeconds(10);
 
-    /** How long a caller waits for the anchors to take a checkpoint that was held back. */
-    private static final Duration DELIVERY_PATIENCE = Duration.ofSeconds(3);
+    /** How long a caller waits for the anchors to accept a checkpoint that was held back for the backup. */
+    private static final Duration DELIVERY_TIMEOUT = Duration.ofSeconds(3);
 
     private final int shard;
     private final Node node;
@@ -53,21 +57,24 @@ final class AnchoredLedger {
     private final Duty polling;
 
     @GuardedBy("this")
-    private final HeldCheckpoints waiting;
+    private final HeldCheckpoints heldCheckpoints;
 
     private volatile @Nullable AnchorFiles files;
     private volatile List<AnchoredCheckpoint> newest = List.of();
     private volatile @Nullable Checkpoint offered;
     private volatile AnchorFailure failure = AnchorFailure.NONE;
-    private volatile boolean held;
+    /** Whether the last poll found a usable replica of the ledger on this server. */
+    private volatile boolean hasReplica;
+
     private volatile boolean closed;
 
     /**
-     * The size of the last checkpoint that was taken since this server leads, or 0; and when. Only the polls use them.
+     * The block count of the last checkpoint taken since this server became leader, or 0 if there is none. Like the
+     * time at which it was taken, it is confined to the polling thread.
      */
     private long takenBlocks;
 
-    private long takenAt;
+    private long takenAtNanos;
 
     AnchoredLedger(
             int shard,
@@ -77,7 +84,7 @@ final class AnchoredLedger {
             Duration interval,
             List<Anchor> anchors,
             BackupProgress backup) {
-        this.waiting = new HeldCheckpoints(shard, backup);
+        this.heldCheckpoints = new HeldCheckpoints(shard, backup);
         this.shard = shard;
         this.node = node;
         this.replica = node.ledger(shard);
@@ -85,27 +92,29 @@ final class AnchoredLedger {
         this.dataDirectory = dataDirectory;
         this.intervalNanos = interval.toNanos();
         this.leaderPoller = new LeaderPoller(node, shard, interval);
-        Duration look = Collections.min(List.of(LOOK, interval));
+        Duration pollInterval = Collections.min(List.of(POLL_INTERVAL, interval));
         this.polling = new Duty("anchoring", "taking checkpoints for the anchors", this::poll)
-                .every(look)
-                .retryAfter(Duration.ofSeconds(1), Collections.min(List.of(PAUSE_MAX, interval)))
+                .every(pollInterval)
+                .retryAfter(Duration.ofSeconds(1), Collections.min(List.of(RETRY_PAUSE_MAX, interval)))
                 .stuckAfter(Duration.ofHours(1));
         this.deliveries = anchors.stream()
-                .map(anchor -> new AnchorDelivery(anchor, this, look, interval))
+                .map(anchor -> new AnchorDelivery(anchor, this, pollInterval, interval))
                 .toList();
     }
 
-    /** The duty that takes the checkpoints, and then that of each anchor. */
+    /** Returns the background tasks: first the one that takes checkpoints, and then one per anchor. */
     List<Duty> duties() {
         return Stream.concat(Stream.of(polling), deliveries.stream().map(each -> each.duty))
                 .toList();
     }
 
-    /** Offers a new checkpoint if it is time. A member that does not lead asks the leader what it has sent. */
+    /**
+     * Takes and offers a new checkpoint if one is due. On a follower, it fetches the leader's anchoring state instead.
+     */
     private StepResult poll() throws IOException {
         try {
             long blocks = AnchorSubmission.blocks(replica);
-            held = true;
+            hasReplica = true;
             if (files == null) {
                 AnchorFiles found = files();
                 newest = found.newest();
@@ -115,15 +124,15 @@ final class AnchoredLedger {
             if (role != null && !role.leads()) {
                 withdraw();
                 failure = AnchorFailure.NONE;
-                follow();
+                copyFromLeader();
                 return StepResult.STANDBY;
             }
-            release(); // Also while no new checkpoint can be signed.
+            release(); // Before take(), which fails while no checkpoint can be signed.
             take(blocks);
             return StepResult.DONE;
         } catch (UnavailableException e) {
             withdraw();
-            held = false;
+            hasReplica = false;
             collectStamps();
             return StepResult.STANDBY;
         } catch (IOException | RuntimeException e) {
@@ -132,10 +141,13 @@ final class AnchoredLedger {
         }
     }
 
-    /** A delivery that fails need not wait for the end of its pause to learn that it has nothing to send. */
+    /**
+     * Withdraws the offered checkpoint, and drops the held ones. It wakes the deliveries, so that a failing one goes to
+     * standby without waiting for its backoff to end.
+     */
     private synchronized void withdraw() {
         takenBlocks = 0;
-        waiting.clear();
+        heldCheckpoints.clear();
         if (offered != null) {
             offered = null;
             deliveries.forEach(each -> each.duty.wake());
@@ -144,13 +156,13 @@ final class AnchoredLedger {
 
     private void take(long blocks) throws IOException {
         long now = System.nanoTime();
-        if (takenBlocks > 0 && (now - takenAt < intervalNanos || takenBlocks == blocks)) {
+        if (takenBlocks > 0 && (now - takenAtNanos < intervalNanos || takenBlocks == blocks)) {
             return;
         }
         Checkpoint checkpoint = replica.cosignedCheckpoint();
         try {
             if (takenBlocks == 0) {
-                // The files may have been moved away to end an alarm.
+                // Reload, because the operator may have moved the files away to clear an alarm.
                 reload();
             }
             for (AnchoredCheckpoint accepted : newest) {
@@ -161,80 +173,89 @@ final class AnchoredLedger {
             throw new InconsistentException(e.getMessage() + ", says this server's own record in anchors/");
         }
         failure = AnchorFailure.NONE;
-        takenAt = now;
+        takenAtNanos = now;
         takenBlocks = checkpoint.treeSize();
         synchronized (this) {
-            waiting.add(checkpoint, now);
+            heldCheckpoints.add(checkpoint, now);
         }
         release();
     }
 
-    /** Offers the newest checkpoint that need not wait for the backup. */
+    /** Offers the anchors the newest held checkpoint that no longer has to wait for the backup, if there is one. */
     synchronized void release() {
-        Checkpoint next = waiting.release(System.nanoTime());
+        Checkpoint next = heldCheckpoints.release(System.nanoTime());
         if (next != null) {
             offered = next;
             deliveries.stream().filter(AnchorDelivery::works).forEach(each -> each.duty.wake());
         }
     }
 
-    /** As {@link AnchorScheduler#hurry}. */
+    /**
+     * Has the first {@code blocks} blocks anchored without waiting for the backup, and waits briefly for the anchors. A
+     * follower forwards the request to the leader, and stores the acceptances that it returns.
+     */
     void hurry(long blocks) throws IOException {
         ClusterRole role = replica.clusterRole();
         if (role == null || role.leads()) {
             hurryHere(blocks);
             return;
         }
-        AnchorUpdate news = leaderPoller.hurry(replica.leaderId(), blocks, DELIVERY_PATIENCE.plusSeconds(1));
-        if (news != null) {
-            keepNewest(news);
+        AnchorUpdate update = leaderPoller.hurry(replica.leaderId(), blocks, DELIVERY_TIMEOUT.plusSeconds(1));
+        if (update != null) {
+            keepNewest(update);
         }
     }
 
-    /** The leader's part of {@link #hurry}. Blocks that do not exist yet would switch the waiting off for long. */
+    /**
+     * Performs {@link #hurry} on the leader. It ignores a count beyond the end of the ledger, which would disable
+     * waiting for the backup until the ledger had grown that far.
+     */
     void hurryHere(long blocks) throws IOException {
         if (blocks <= blocks()) {
             synchronized (this) {
-                waiting.want(blocks);
+                heldCheckpoints.want(blocks);
             }
             release();
             awaitDelivery(blocks, System.nanoTime());
         }
     }
 
-    /** If the offered checkpoint has some blocks, waits a little until all working anchors have it. */
+    /**
+     * Waits until all working anchors have accepted the offered checkpoint, for at most {@link #DELIVERY_TIMEOUT} after
+     * {@code sinceNanos}. Returns at once if no offered checkpoint covers {@code blocks} blocks.
+     */
     synchronized void awaitDelivery(long blocks, long sinceNanos) {
         Checkpoint sent = offered;
         if (sent == null || sent.treeSize() < blocks) {
             return;
         }
         try {
-            while (System.nanoTime() - sinceNanos < DELIVERY_PATIENCE.toNanos()
+            while (System.nanoTime() - sinceNanos < DELIVERY_TIMEOUT.toNanos()
                     && deliveries.stream().anyMatch(each -> each.works() && each.acceptedBlocks() < sent.treeSize())) {
-                wait(LOOK.toMillis());
+                wait(POLL_INTERVAL.toMillis());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void follow() throws IOException {
-        AnchorUpdate news = leaderPoller.poll(replica.leaderId());
-        if (news == null) {
+    private void copyFromLeader() throws IOException {
+        AnchorUpdate update = leaderPoller.poll(replica.leaderId());
+        if (update == null) {
             return;
         }
-        for (AnchoredCheckpoint stamp : news.stamps()) {
+        for (AnchoredCheckpoint stamp : update.stamps()) {
             keepStamp(files(), stamp);
         }
-        keepNewest(news);
-        leaderPoller.markStored(news);
-        deliveries.forEach(
-                each -> each.adoptLeaderFailure(news.troubles().getOrDefault(each.anchor.name(), AnchorFailure.NONE)));
+        keepNewest(update);
+        leaderPoller.markStored(update);
+        deliveries.forEach(each ->
+                each.adoptLeaderFailure(update.troubles().getOrDefault(each.anchor.name(), AnchorFailure.NONE)));
     }
 
     /**
-     * Keeps the stamps of a shard that this member does not hold, because any member may write the backup of all
-     * shards.
+     * Fetches and stores the timestamps of a shard of which this member has no replica, because any member may write
+     * the backup of all shards.
      */
     private void collectStamps() throws IOException {
         NodeShards shards = node.shards();
@@ -242,32 +263,35 @@ final class AnchoredLedger {
             return;
         }
         LedgerId ledger = shards.ledgerOf(shard);
-        AnchorUpdate news = leaderPoller.poll(node.otherLeader(ledger.toString()));
-        if (news != null) {
-            for (AnchoredCheckpoint stamp : news.stamps()) {
+        AnchorUpdate update = leaderPoller.poll(node.otherLeader(ledger.toString()));
+        if (update != null) {
+            for (AnchoredCheckpoint stamp : update.stamps()) {
                 keepStamp(new AnchorFiles(environment.fileSystem(), dataDirectory, ledger), stamp);
             }
-            leaderPoller.markStored(news);
+            leaderPoller.markStored(update);
         }
     }
 
-    private synchronized void keepNewest(AnchorUpdate news) throws IOException {
-        for (AnchoredCheckpoint each : news.newest()) {
-            if (!each.acceptances().stream().allMatch(acceptance -> has(acceptance, each.size()))) {
+    private synchronized void keepNewest(AnchorUpdate update) throws IOException {
+        for (AnchoredCheckpoint each : update.newest()) {
+            if (!each.acceptances().stream().allMatch(acceptance -> isStored(acceptance, each.size()))) {
                 add(each);
             }
         }
     }
 
-    /** Whether an acceptance is stored, or a newer one of its anchor. */
-    private boolean has(AnchorAcceptance acceptance, long size) {
+    /**
+     * Returns whether the acceptance is already stored, or its anchor has accepted a checkpoint of more than
+     * {@code size} blocks.
+     */
+    private boolean isStored(AnchorAcceptance acceptance, long size) {
         return newest.stream()
                 .anyMatch(own -> own.size() > size
                         ? own.by(acceptance.anchor()) != null
                         : own.acceptances().contains(acceptance));
     }
 
-    /** Answers a member that has the stamps of up to {@code after} blocks. */
+    /** Builds the update for a member that already has the timestamps of checkpoints of up to {@code after} blocks. */
     AnchorUpdate updateAfter(long after) throws IOException {
         List<AnchoredCheckpoint> known = newest;
         long stamped = known.stream()
@@ -278,10 +302,10 @@ final class AnchoredLedger {
         List<AnchoredCheckpoint> stamps =
                 stamped > after ? files().stamps(after, AnchorScheduler.STAMPS_OF_PAGE) : List.of();
         boolean more = stamps.size() == AnchorScheduler.STAMPS_OF_PAGE;
-        Map<String, AnchorFailure> troubles = new HashMap<>();
-        deliveries.forEach(each -> troubles.put(each.anchor.name(), each.failure(failure)));
+        Map<String, AnchorFailure> failures = new HashMap<>();
+        deliveries.forEach(each -> failures.put(each.anchor.name(), each.failure(failure)));
         return new AnchorUpdate(
-                troubles, known, stamps, more ? stamps.get(stamps.size() - 1).size() : stamped);
+                failures, known, stamps, more ? stamps.get(stamps.size() - 1).size() : stamped);
     }
 
     private synchronized void keepStamp(AnchorFiles in, AnchoredCheckpoint stamp) throws IOException {
@@ -294,7 +318,11 @@ final class AnchoredLedger {
         newest = files().newest();
     }
 
-    /** @throws UnavailableException if this server does not hold the ledger now */
+    /**
+     * Returns the files that store the anchors' evidence for this ledger.
+     *
+     * @throws UnavailableException if this server currently has no replica of the ledger, or the ledger has no blocks
+     */
     AnchorFiles files() throws UnavailableException {
         AnchorFiles known = files;
         if (known != null) {
@@ -307,7 +335,10 @@ final class AnchoredLedger {
         return new AnchorFiles(environment.fileSystem(), dataDirectory, ledger);
     }
 
-    /** The checkpoint that all anchors should have; null unless this server sends for the ledger. */
+    /**
+     * Returns the checkpoint that all anchors should receive. Returns null unless this server publishes the ledger and
+     * has released a checkpoint.
+     */
     @Nullable
     Checkpoint offered() {
         return offered;
@@ -317,7 +348,7 @@ final class AnchoredLedger {
         return new AnchorSubmission(shard, replica, checkpoint, accepted);
     }
 
-    /** As {@link AnchorFiles#newest}. */
+    /** Returns the newest checkpoint that each anchor has accepted, largest first, from memory. */
     List<AnchoredCheckpoint> newest() {
         return newest;
     }
@@ -329,19 +360,22 @@ final class AnchoredLedger {
         }
     }
 
-    /** Empty unless this server holds the ledger. */
+    /** Returns the status of each anchor, or an empty list if this server has no replica of the ledger. */
     List<AnchorStatus> status() {
-        return held
+        return hasReplica
                 ? deliveries.stream().map(each -> each.status(shard, failure)).toList()
                 : List.of();
     }
 
-    /** The number of blocks in the ledger. */
+    /** Returns the number of blocks in the local replica. */
     long blocks() throws IOException {
         return AnchorSubmission.blocks(replica);
     }
 
-    /** The time of a block; -1 if the ledger does not have it. */
+    /**
+     * Returns a block's timestamp in microseconds since the Unix epoch, or -1 if the block does not exist or cannot be
+     * read.
+     */
     long timeOf(long height) {
         try {
             return height < blocks() ? replica.database().block(height).timestamp() : -1;
@@ -359,7 +393,7 @@ final class AnchoredLedger {
         return closed;
     }
 
-    /** No file is written after this returns. */
+    /** Stops storing acceptances and timestamps. No file is written after this method returns. */
     synchronized void close() {
         closed = true;
     }

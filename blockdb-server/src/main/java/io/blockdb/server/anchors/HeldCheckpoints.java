@@ -7,26 +7,30 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checkpoints of one ledger that wait for the continuous backup. If a restore lost an anchored block, a witness
- * would never sign again. Each checkpoint has its own time limit, so the delays of a failing backup do not add up.
+ * The queue of one ledger's checkpoints that are held back until the continuous backup has their blocks. If a restore
+ * lost an anchored block, a witness would never cosign that ledger again. Each checkpoint has its own time limit, so
+ * the delays caused by a failing backup do not accumulate.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: used by one thread at a time.
  */
 final class HeldCheckpoints {
-    /** Leaves time to deliver the checkpoint within the promised minute. */
+    /** The longest time for which a checkpoint is held. It leaves time to deliver the checkpoint within a minute. */
     private static final Duration WAIT_MAX = Duration.ofSeconds(55);
 
-    /** A backup with a long interval must upload before the wait ends. */
+    /**
+     * The waiting time after which the backup is asked to upload early, so that a long upload interval does not outlast
+     * {@link #WAIT_MAX}.
+     */
     private static final Duration URGENT_AFTER = Duration.ofSeconds(30);
 
     private final int shard;
     private final BackupProgress backup;
     private final Deque<Held> held = new ArrayDeque<>();
 
-    /** A caller waits for a checkpoint with this many blocks. */
-    private long wanted;
+    /** The largest block count that a caller has asked to have anchored without waiting for the backup. */
+    private long requestedBlocks;
 
-    private long released;
+    private long releasedBlocks;
 
     private record Held(Checkpoint checkpoint, long sinceNanos) {}
 
@@ -39,25 +43,29 @@ final class HeldCheckpoints {
         held.add(new Held(checkpoint, nowNanos));
     }
 
-    /** No checkpoint waits until one with this many blocks is released. */
+    /** Stops holding checkpoints back until one that covers {@code blocks} blocks has been released. */
     void want(long blocks) {
-        wanted = Math.max(wanted, blocks);
+        requestedBlocks = Math.max(requestedBlocks, blocks);
     }
 
-    /** Removes the checkpoints that need not wait any longer, and returns the newest of them, or null. */
+    /**
+     * Removes the checkpoints that are backed up, requested through {@link #want} or overdue. Returns the newest of
+     * them, or null if there is none.
+     */
     @Nullable
     Checkpoint release(long nowNanos) {
         if (held.isEmpty()) {
             return null;
         }
-        long safe = backup.blocks(shard, released < wanted || hasWaited(URGENT_AFTER, nowNanos));
+        long backedUpBlocks =
+                backup.blocks(shard, releasedBlocks < requestedBlocks || hasWaited(URGENT_AFTER, nowNanos));
         Checkpoint newest = null;
         while (!held.isEmpty()
-                && (held.getFirst().checkpoint.treeSize() <= safe
-                        || released < wanted
+                && (held.getFirst().checkpoint.treeSize() <= backedUpBlocks
+                        || releasedBlocks < requestedBlocks
                         || hasWaited(WAIT_MAX, nowNanos))) {
             newest = held.removeFirst().checkpoint;
-            released = newest.treeSize();
+            releasedBlocks = newest.treeSize();
         }
         return newest;
     }
@@ -68,7 +76,7 @@ final class HeldCheckpoints {
 
     void clear() {
         held.clear();
-        released = 0;
-        wanted = 0;
+        releasedBlocks = 0;
+        requestedBlocks = 0;
     }
 }

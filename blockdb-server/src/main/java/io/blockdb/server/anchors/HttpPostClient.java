@@ -17,14 +17,14 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Posts to one address, with a limit for the time and for the size of the answer. It follows no redirect. Its messages
- * name only the host, because the rest of an address may be a secret.
+ * Sends HTTP POST requests to one URL, with a timeout and a limit on the response size. It does not follow redirects.
+ * Error messages name only the host and port, because the rest of the URL may contain a secret.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class HttpPostClient {
-    private static final int ANSWER_MAX = 64 << 10;
-    private static final int PATIENCE_SECONDS = 15;
+    private static final int RESPONSE_BYTES_MAX = 64 << 10;
+    private static final int TIMEOUT_SECONDS = 15;
 
     private final URI address;
     private final HttpClient client = HttpClient.newBuilder()
@@ -32,31 +32,34 @@ public final class HttpPostClient {
             .proxy(ProxySelector.getDefault())
             .build();
 
-    /** Prepares requests to an address of HTTP or HTTPS. */
+    /** Creates a client for an HTTP or HTTPS URL. */
     public HttpPostClient(URI address) {
         this.address = address;
     }
 
-    /** Returns the answer, whatever its status is. */
+    /**
+     * Posts {@code body}, and returns the response whatever its status. Throws on a connection failure, a timeout or an
+     * oversized response.
+     */
     public Answer send(Map<String, String> headers, byte[] body) throws IOException {
         HttpRequest.Builder request =
                 HttpRequest.newBuilder(address).POST(HttpRequest.BodyPublishers.ofByteArray(body));
         headers.forEach(request::header);
         CompletableFuture<HttpResponse<byte @Nullable []>> exchange =
-                client.sendAsync(request.build(), head -> new LimitedBodySubscriber(ANSWER_MAX));
+                client.sendAsync(request.build(), head -> new LimitedBodySubscriber(RESPONSE_BYTES_MAX));
         try {
-            HttpResponse<byte @Nullable []> response = exchange.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
-            byte[] answer = response.body();
-            if (answer == null) {
+            HttpResponse<byte @Nullable []> response = exchange.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            byte[] responseBody = response.body();
+            if (responseBody == null) {
                 throw new IOException("the request to " + this + " has failed: its answer has more than 64 KB");
             }
-            return new Answer(response.statusCode(), answer);
+            return new Answer(response.statusCode(), responseBody);
         } catch (TimeoutException e) {
-            throw new IOException(this + " has not answered within " + PATIENCE_SECONDS + " s", e);
+            throw new IOException(this + " has not answered within " + TIMEOUT_SECONDS + " s", e);
         } catch (ExecutionException e) {
             Throwable cause = e.getCause();
-            String why = cause instanceof ConnectException || cause == null ? "no connection" : cause.getMessage();
-            throw new IOException("the request to " + this + " has failed: " + why, e);
+            String reason = cause instanceof ConnectException || cause == null ? "no connection" : cause.getMessage();
+            throw new IOException("the request to " + this + " has failed: " + reason, e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the server is stopping");
@@ -66,10 +69,10 @@ public final class HttpPostClient {
     }
 
     /**
-     * An answer.
+     * An HTTP response.
      *
-     * @param status its status
-     * @param body at most 64 KB
+     * @param status the HTTP status code
+     * @param body the response body, of at most 64 KiB
      */
     public record Answer(int status, byte[] body) {}
 

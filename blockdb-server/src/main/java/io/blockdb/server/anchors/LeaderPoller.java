@@ -8,9 +8,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the leader of one ledger for its news from time to time.
+ * Periodically fetches one ledger's {@link AnchorUpdate} from its leader.
  *
- * <p>Threading: {@link #hurry} in any thread. The rest never waits, and runs in one thread at a time.
+ * <p>Threading: {@link #hurry} may be called from any thread, and blocks. The other methods never block, and are used
+ * by one thread at a time.
  */
 final class LeaderPoller {
     private static final long PAUSE_MAX_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -20,8 +21,8 @@ final class LeaderPoller {
     private final long pauseNanos;
 
     private String leader = "";
-    private @Nullable CompletableFuture<byte[]> open;
-    private long askedAt;
+    private @Nullable CompletableFuture<byte[]> pendingResponse;
+    private long requestedAtNanos;
     private long stampsUpTo;
 
     LeaderPoller(Node node, int shard, Duration interval) {
@@ -30,47 +31,55 @@ final class LeaderPoller {
         this.pauseNanos = Math.min(PAUSE_MAX_NANOS, interval.toNanos());
     }
 
-    /** The news that have arrived since the last call, or null. A leader that does not answer is asked again. */
+    /**
+     * Returns the update that has arrived since the last call, or null if there is none. Sends a new request when one
+     * is due, or when the leader has changed.
+     */
     @Nullable
     AnchorUpdate poll(String currentLeader) throws IOException {
-        CompletableFuture<byte[]> answer = open;
+        CompletableFuture<byte[]> response = pendingResponse;
         if (!currentLeader.equals(leader)) {
-            // The new leader may have stamps that the old one lacked.
+            // Fetch all timestamps again, because the new leader may have some that the old one lacked.
             leader = currentLeader;
             stampsUpTo = 0;
             requestUpdate();
-        } else if (answer == null) {
-            if (System.nanoTime() - askedAt >= pauseNanos) {
+        } else if (response == null) {
+            if (System.nanoTime() - requestedAtNanos >= pauseNanos) {
                 requestUpdate();
             }
-        } else if (answer.isDone()) {
-            open = null;
-            return answer.isCompletedExceptionally() ? null : AnchorUpdate.decode(answer.join());
+        } else if (response.isDone()) {
+            pendingResponse = null;
+            return response.isCompletedExceptionally() ? null : AnchorUpdate.decode(response.join());
         }
         return null;
     }
 
-    /** Null if the leader does not answer. One of an older release does not, and holds no checkpoint back. */
+    /**
+     * Asks the leader to anchor {@code blocks} blocks without waiting for the backup, and returns its update. Returns
+     * null after a failure or timeout. A leader of an older release does not serve the request, but it holds no
+     * checkpoint back either.
+     */
     @Nullable
-    AnchorUpdate hurry(String currentLeader, long blocks, Duration patience) throws IOException {
+    AnchorUpdate hurry(String currentLeader, long blocks, Duration timeout) throws IOException {
         byte[] none = new byte[0];
-        byte[] answer = node.ask(currentLeader, new AnchorUpdate.HurryRequest(shard, blocks).encode())
+        byte[] response = node.ask(currentLeader, new AnchorUpdate.HurryRequest(shard, blocks).encode())
                 .exceptionally(failure -> none)
-                .completeOnTimeout(none, patience.toMillis(), TimeUnit.MILLISECONDS)
+                .completeOnTimeout(none, timeout.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
-        return answer.length == 0 ? null : AnchorUpdate.decode(answer);
+        return response.length == 0 ? null : AnchorUpdate.decode(response);
     }
 
-    /** The news are stored. */
-    void markStored(AnchorUpdate news) {
-        stampsUpTo = news.stampsUpTo();
-        if (news.stamps().size() == AnchorScheduler.STAMPS_OF_PAGE) {
+    /** Notes that the update has been stored. If its page of timestamps was full, requests the next page at once. */
+    void markStored(AnchorUpdate update) {
+        stampsUpTo = update.stampsUpTo();
+        if (update.stamps().size() == AnchorScheduler.STAMPS_OF_PAGE) {
             requestUpdate();
         }
     }
 
     private void requestUpdate() {
-        askedAt = System.nanoTime();
-        open = leader.isEmpty() ? null : node.ask(leader, new AnchorUpdate.UpdateRequest(shard, stampsUpTo).encode());
+        requestedAtNanos = System.nanoTime();
+        pendingResponse =
+                leader.isEmpty() ? null : node.ask(leader, new AnchorUpdate.UpdateRequest(shard, stampsUpTo).encode());
     }
 }

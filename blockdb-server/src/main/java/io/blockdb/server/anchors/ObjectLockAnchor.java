@@ -10,7 +10,10 @@ import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Stores each checkpoint in a bucket from which nobody can delete it. */
+/**
+ * An anchor that stores each checkpoint in an S3 bucket with Object Lock, so that nobody can delete it until the lock
+ * expires.
+ */
 final class ObjectLockAnchor implements Anchor {
     private static final Logger LOG = LoggerFactory.getLogger(ObjectLockAnchor.class);
 
@@ -21,7 +24,12 @@ final class ObjectLockAnchor implements Anchor {
     private boolean lockTested;
     private volatile String warning = "";
 
-    /** @param address the URL with its endpoint */
+    /**
+     * Creates the anchor.
+     *
+     * @param address the bucket's URL, including any endpoint
+     * @param lock how long each checkpoint stays locked
+     */
     ObjectLockAnchor(Bucket bucket, String address, Duration lock, Environment.Clock clock) {
         this.bucket = new AnchorBucket(bucket);
         this.address = address;

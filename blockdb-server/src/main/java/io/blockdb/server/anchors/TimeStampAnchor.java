@@ -11,16 +11,19 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
 
-/** Has a time-stamping authority stamp each checkpoint. A stamp is checked before it is kept. */
+/**
+ * An anchor that obtains an RFC 3161 timestamp for each checkpoint. The timestamp's signature and nonce are verified
+ * before it is accepted.
+ */
 final class TimeStampAnchor implements Anchor {
     private final URI address;
-    private final HttpPostClient post;
+    private final HttpPostClient client;
     private final List<X509Certificate> roots;
     private final SecureRandom random = new SecureRandom();
 
     TimeStampAnchor(URI address, List<X509Certificate> roots) {
         this.address = address;
-        this.post = new HttpPostClient(address);
+        this.client = new HttpPostClient(address);
         this.roots = roots;
     }
 
@@ -37,23 +40,23 @@ final class TimeStampAnchor implements Anchor {
     @Override
     public byte[] send(AnchorSubmission submission) throws IOException {
         long nonce = random.nextLong() >>> 1;
-        HttpPostClient.Answer answer = post.send(
+        HttpPostClient.Answer response = client.send(
                 Map.of("Content-Type", "application/timestamp-query"),
                 TimeStamp.request(submission.checkpoint(), nonce));
-        if (answer.status() != 200) {
-            throw new IOException(post + " has answered " + answer.status() + ", expected 200");
+        if (response.status() != 200) {
+            throw new IOException(client + " has answered " + response.status() + ", expected 200");
         }
         try {
-            TimeStamp stamp = TimeStamp.parse(answer.body());
+            TimeStamp stamp = TimeStamp.parse(response.body());
             String unused = stamp.verify(submission.checkpoint(), roots);
             if (!stamp.answers(nonce)) {
-                throw new IOException(post + " has sent the stamp of another request");
+                throw new IOException(client + " has sent the stamp of another request");
             }
-            return answer.body();
+            return response.body();
         } catch (MalformedException e) {
-            throw new IOException(post + ": " + e.getMessage(), e);
+            throw new IOException(client + ": " + e.getMessage(), e);
         } catch (ProofException e) {
-            throw new IOException(post + ": " + e.reason() + ". Check anchors.stamp_ca", e);
+            throw new IOException(client + ": " + e.reason() + ". Check anchors.stamp_ca", e);
         }
     }
 }

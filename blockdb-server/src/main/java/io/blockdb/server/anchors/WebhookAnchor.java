@@ -10,15 +10,15 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Posts each checkpoint as JSON, with the proof that it continues the one before. */
+/** An anchor that posts each checkpoint to a URL as JSON, with a consistency proof from the last accepted one. */
 final class WebhookAnchor implements Anchor {
     private final URI address;
-    private final HttpPostClient post;
+    private final HttpPostClient client;
     private final Map<String, String> headers = new HashMap<>(Map.of("Content-Type", "application/json"));
 
     WebhookAnchor(URI address, @Nullable String token) {
         this.address = address;
-        this.post = new HttpPostClient(address);
+        this.client = new HttpPostClient(address);
         if (token != null) {
             headers.put("Authorization", "Bearer " + token);
         }
@@ -34,15 +34,18 @@ final class WebhookAnchor implements Anchor {
         return address.toString();
     }
 
-    /** The body has the form of a consistency proof, so {@code check-consistency} reads it. */
+    /**
+     * Posts the checkpoint in the JSON format of a consistency proof, so that {@code check-consistency} can verify the
+     * body.
+     */
     @Override
     public byte[] send(AnchorSubmission submission) throws IOException {
         GrowthProof proof = new GrowthProof(
                 submission.proofFrom(submission.accepted()),
                 submission.checkpoint().note());
-        int status = post.send(headers, proof.toJson().getBytes(UTF_8)).status();
+        int status = client.send(headers, proof.toJson().getBytes(UTF_8)).status();
         if (status / 100 != 2) {
-            throw new IOException(post + " has answered " + status + ", expected 2xx");
+            throw new IOException(client + " has answered " + status + ", expected 2xx");
         }
         return new byte[0];
     }

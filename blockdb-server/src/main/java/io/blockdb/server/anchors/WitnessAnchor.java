@@ -18,23 +18,31 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Has a witness cosign each checkpoint (C2SP tlog-witness). */
+/** An anchor that submits each checkpoint to a witness for cosigning, with the C2SP tlog-witness protocol. */
 final class WitnessAnchor implements Anchor {
     private static final Logger LOG = LoggerFactory.getLogger(WitnessAnchor.class);
 
-    /** The witness's size is learned from its first answer. Another leader may change it once more. */
+    /**
+     * The most requests per checkpoint. The first may only reveal the witness's tree size, and another leader may
+     * change that size once more.
+     */
     private static final int ATTEMPTS = 3;
 
     private final RemoteWitness witness;
     private final Function<String, NoteSigner> submissionKeys;
-    private final HttpPostClient post;
+    private final HttpPostClient client;
     private volatile String warning = "";
 
-    /** @param submissionKeys gives the submission key of an origin */
+    /**
+     * Creates the anchor for one witness.
+     *
+     * @param submissionKeys returns the key that signs submissions for the ledger with a given origin
+     */
     WitnessAnchor(RemoteWitness witness, Function<String, NoteSigner> submissionKeys) {
         this.witness = witness;
         this.submissionKeys = submissionKeys;
-        this.post = new HttpPostClient(URI.create(witness.prefix().toString().replaceFirst("/*$", "/add-checkpoint")));
+        this.client =
+                new HttpPostClient(URI.create(witness.prefix().toString().replaceFirst("/*$", "/add-checkpoint")));
     }
 
     @Override
@@ -57,7 +65,10 @@ final class WitnessAnchor implements Anchor {
         return warning;
     }
 
-    /** A witness tells what it knows only in answer to a checkpoint. A new one follows anyway. */
+    /**
+     * Resubmits the checkpoint if it was already accepted, because a witness reports a conflict only in response to a
+     * submission. A new checkpoint needs no check, because it is sent next anyway.
+     */
     @Override
     public void check(AnchorSubmission submission) throws IOException {
         if (submission.accepted() == submission.checkpoint().treeSize()) {
@@ -74,11 +85,11 @@ final class WitnessAnchor implements Anchor {
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             AddCheckpointRequest request =
                     new AddCheckpointRequest(size, submission.proofFrom(size).path(), note);
-            HttpPostClient.Answer answer = post.send(
+            HttpPostClient.Answer response = client.send(
                     Map.of("Content-Type", "text/plain; charset=utf-8"),
                     request.toString().getBytes(UTF_8));
-            String body = new String(answer.body(), UTF_8);
-            switch (answer.status()) {
+            String body = new String(response.body(), UTF_8);
+            switch (response.status()) {
                 case AddCheckpointResponse.COSIGNED -> {
                     SignedNote.Line line = cosignature(own, body);
                     if (size < submission.accepted()) {
@@ -91,29 +102,32 @@ final class WitnessAnchor implements Anchor {
                     return line.toString().getBytes(UTF_8);
                 }
                 case AddCheckpointResponse.OTHER_SIZE -> size = otherSize(size, body);
-                case AddCheckpointResponse.INCONSISTENT -> throw anotherHistory(size, answer.status());
+                case AddCheckpointResponse.INCONSISTENT -> throw conflictingHistory(size, response.status());
                 case AddCheckpointResponse.UNTRUSTED, AddCheckpointResponse.UNKNOWN_LOG ->
-                    throw new IOException(post + " has answered " + answer.status()
+                    throw new IOException(client + " has answered " + response.status()
                             + ": check its address, and ask its operator to register " + signer.key());
-                default -> throw new IOException(post + " has answered " + answer.status() + ", expected 200");
+                default -> throw new IOException(client + " has answered " + response.status() + ", expected 200");
             }
         }
-        throw new IOException(post + " has named another size " + ATTEMPTS + " times: does a second server submit?");
+        throw new IOException(client + " has named another size " + ATTEMPTS + " times: does a second server submit?");
     }
 
-    /** Version 1.0 of the protocol also answers 409 to a second root for the size that it has. */
+    /**
+     * Parses the witness's tree size from a 409 response. If it equals the size that was sent, the histories conflict:
+     * version 1.0 of the protocol also responds with 409 to a different root of the same size.
+     */
     private long otherSize(long sent, String body) throws IOException {
         if (!body.matches("[0-9]{1,18}\n?")) {
-            throw new IOException(post + " has answered 409 without a size");
+            throw new IOException(client + " has answered 409 without a size");
         }
         long size = Long.parseLong(body.strip());
         if (size == sent) {
-            throw anotherHistory(size, AddCheckpointResponse.OTHER_SIZE);
+            throw conflictingHistory(size, AddCheckpointResponse.OTHER_SIZE);
         }
         return size;
     }
 
-    private static InconsistentException anotherHistory(long size, int status) {
+    private static InconsistentException conflictingHistory(long size, int status) {
         return new InconsistentException("it refuses to sign (" + status + "): it has cosigned a checkpoint of " + size
                 + " blocks, and the ledger's first blocks have another root");
     }
@@ -122,11 +136,11 @@ final class WitnessAnchor implements Anchor {
         try {
             SignedNote.Line line = witness.key().lineIn(note.signedBy(SignedNote.signatures(lines)));
             if (line == null) {
-                throw new IOException(post + " has not signed with " + witness.key() + ": check anchors.witnesses");
+                throw new IOException(client + " has not signed with " + witness.key() + ": check anchors.witnesses");
             }
             return line;
         } catch (MalformedException | ProofException | IllegalArgumentException e) {
-            throw new IOException(post + " has answered without a valid cosignature: " + e.getMessage(), e);
+            throw new IOException(client + " has answered without a valid cosignature: " + e.getMessage(), e);
         }
     }
 }

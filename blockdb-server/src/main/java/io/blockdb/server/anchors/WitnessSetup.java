@@ -22,9 +22,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The witnesses of this server's ledgers, and the witness that it is for others.
+ * Sets up both sides of witnessing: the external witnesses that cosign this server's checkpoints, and this server's own
+ * witness for other logs.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class WitnessSetup implements Closeable {
     private static final int FILE_MAX = 4096;
@@ -33,7 +34,11 @@ public final class WitnessSetup implements Closeable {
     private final @Nullable String secret;
     private final @Nullable Witness own;
 
-    /** @throws IOException if the secret or the witness's directory cannot be used */
+    /**
+     * Reads the submission secret, and opens this server's own witness, if they are configured.
+     *
+     * @throws IOException if the secret's file or the witness's directory cannot be used
+     */
     public WitnessSetup(ServerConfig config, Environment environment) throws IOException {
         Path secretFile = config.get(AnchorSettings.SUBMISSION_SECRET_FILE).orElse(null);
         String name = config.get(WitnessSettings.NAME).orElse(null);
@@ -62,7 +67,7 @@ public final class WitnessSetup implements Closeable {
         return text;
     }
 
-    /** An anchor for each witness of the settings. */
+    /** Returns an anchor for each witness in {@code anchors.witnesses}. */
     public List<Anchor> anchors() {
         return witnesses.stream()
                 .<Anchor>map(witness -> new WitnessAnchor(witness, this::signer))
@@ -70,9 +75,9 @@ public final class WitnessSetup implements Closeable {
     }
 
     /**
-     * The key that a witness must register for the ledger with this origin.
+     * Returns the public key that a witness must register to accept submissions for the ledger with the given origin.
      *
-     * @throws StoreException if the server has no secret for such keys
+     * @throws StoreException if {@code anchors.submission_secret_file} is not set
      */
     public NoteKey submissionKey(String origin) {
         return signer(origin).key();
@@ -87,9 +92,9 @@ public final class WitnessSetup implements Closeable {
     }
 
     /**
-     * The witness that this server is.
+     * Returns the witness that this server runs for other logs.
      *
-     * @throws StoreException if it is none
+     * @throws StoreException if {@code witness.name} is not set
      */
     public Witness own() {
         if (own == null) {

@@ -8,9 +8,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One IP address, or a network such as {@code 10.0.0.0/8}.
+ * A single IP address, or a network in CIDR notation such as {@code 10.0.0.0/8}.
  *
- * @param bits how many leading bits an address must share with {@code network}
+ * @param bits the prefix length: how many leading bits an address must share with {@code network}
  */
 public record AddressRange(InetAddress network, int bits) {
     private static final String OCTET = "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
@@ -27,21 +27,21 @@ public record AddressRange(InetAddress network, int bits) {
         return bits > width(network) ? Optional.empty() : Optional.of(new AddressRange(network, bits));
     }
 
-    /** The address that a text spells out, or null. This never asks a name server. */
+    /** Parses an IPv4 or IPv6 literal, or returns null if the text is not one. It never does a DNS lookup. */
     @SuppressWarnings("AddressSelection") // A literal has only one address.
     public static @Nullable InetAddress literal(String text) {
         try {
             if (IPV4.matcher(text).matches()) {
                 return InetAddress.getByName(text);
             }
-            // Java never takes a text in brackets for a host name.
+            // The brackets make Java parse the text as an IPv6 literal, and never resolve it as a host name.
             return IPV6.matcher(text).matches() ? InetAddress.getByName("[" + text + "]") : null;
         } catch (UnknownHostException malformed) {
             return null;
         }
     }
 
-    /** Whether the address is in this range. No IPv4 address is in a range of IPv6. */
+    /** Returns whether the address is in this range. An IPv4 address never matches an IPv6 range, nor the reverse. */
     public boolean contains(InetAddress address) {
         return width(address) == width(network) && prefix(address).equals(prefix(network));
     }
@@ -54,7 +54,7 @@ public record AddressRange(InetAddress network, int bits) {
         return address.getAddress().length * Byte.SIZE;
     }
 
-    /** The form that the settings use. */
+    /** Returns the range as it is written in the settings. */
     @Override
     public String toString() {
         return network.getHostAddress() + (bits == width(network) ? "" : "/" + bits);

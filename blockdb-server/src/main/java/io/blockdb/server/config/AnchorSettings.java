@@ -18,7 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** The table {@code [anchors]} of the settings. */
+/** The settings in the {@code [anchors]} section: the external services to which checkpoints are published. */
 public final class AnchorSettings {
     static final SettingTable TABLE = new SettingTable(
             "anchors", "External checkpoint storage, to detect tampering by the operator. See docs/audit/anchors.md.");

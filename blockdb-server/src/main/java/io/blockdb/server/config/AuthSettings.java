@@ -14,11 +14,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** The table {@code [auth]} of the settings. */
+/** The settings in the {@code [auth]} section: authentication, lockouts and the security log. */
 public final class AuthSettings {
     static final SettingTable TABLE = new SettingTable("auth", "Authentication and lockout.");
 
-    /** Stands for every table in {@link #AUDIT_READS}. */
+    /** The wildcard that selects all tables in {@link #AUDIT_READS}. */
     public static final String ALL_TABLES = "*";
 
     public static final Setting<Boolean> ENABLED = TABLE.declare("enabled", TRUE_OR_FALSE, "false")

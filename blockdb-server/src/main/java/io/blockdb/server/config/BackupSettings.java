@@ -21,11 +21,14 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The table {@code [backup]} of the settings. */
+/** The settings in the {@code [backup]} section, which configure the continuous backup. */
 public final class BackupSettings {
     static final SettingTable TABLE = new SettingTable("backup", "The continuous backup.");
 
-    /** Any text, because the message about a wrong value would repeat a secret in it. {@link #problem} checks it. */
+    /**
+     * The backup's destination. Its type accepts any text, because a parse error would quote the URL, which may contain
+     * a secret. {@link #problem} validates it instead.
+     */
     public static final Setting<Optional<String>> URL = TABLE.declare("url", orNone(ANY_TEXT), "")
             .flag("--backup-url")
             .outbound()
@@ -54,7 +57,10 @@ public final class BackupSettings {
 
     private BackupSettings() {}
 
-    /** Reads the keys that the settings name. */
+    /**
+     * Loads the backup's encryption keys from {@code backup.key_file}. Returns {@link BackupEncryption#NONE} if that is
+     * not set.
+     */
     public static BackupEncryption encryption(SettingValues values) throws IOException {
         Path file = values.get(KEY_FILE).orElse(null);
         try {
@@ -64,7 +70,10 @@ public final class BackupSettings {
         }
     }
 
-    /** What is wrong with the URL, or null. */
+    /**
+     * Validates {@code backup.url}. Returns an error message to follow the setting's name, or null if it is valid or
+     * unset.
+     */
     static @Nullable String problem(SettingValues values) {
         String url = values.get(URL).orElse("");
         if (url.isEmpty()) {
@@ -91,7 +100,11 @@ public final class BackupSettings {
         }
     }
 
-    /** @param variables those of the environment, which have the credentials */
+    /**
+     * Opens the backup's destination, which is an S3 URL or a directory.
+     *
+     * @param variables the environment variables, which supply the S3 credentials
+     */
     static Bucket bucket(String url, Map<String, String> variables) {
         return Buckets.open(Buckets.isUrl(url) ? url : UserPath.of(url).toString(), variables);
     }

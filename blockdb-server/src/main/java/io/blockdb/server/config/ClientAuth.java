@@ -1,10 +1,10 @@
 package io.blockdb.server.config;
 
-/** Whether clients present a certificate of their own (mutual TLS). */
+/** Whether the server requests a TLS client certificate (mutual TLS). */
 public enum ClientAuth {
     /** Clients are not asked for a certificate. */
     NONE("none"),
-    /** Clients are asked for a certificate and may have none. One that they present must be valid. */
+    /** A client certificate is requested but not required. If a client presents one, it must be valid. */
     OPTIONAL("optional"),
     /** A client without a valid certificate cannot connect. */
     REQUIRED("required");
@@ -15,7 +15,7 @@ public enum ClientAuth {
         this.word = word;
     }
 
-    /** The word in the settings. */
+    /** Returns the value as it is written in {@code tls.client_auth}. */
     @Override
     public String toString() {
         return word;

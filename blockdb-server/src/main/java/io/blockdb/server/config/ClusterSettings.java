@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** The table {@code [cluster]} of the settings. */
+/** The settings in the {@code [cluster]} section: replication, sharding and transactions. */
 public final class ClusterSettings {
     static final SettingTable TABLE = new SettingTable("cluster", "Replication, sharding and transactions.");
 
@@ -40,7 +40,8 @@ public final class ClusterSettings {
                     "blockdb")
             .help("Name of the cluster and its ledger. It is part of every checkpoint and cannot be changed.");
     /**
-     * May have an entry for this node, so that all nodes can be given the same list. See {@link ServerConfig#peers}.
+     * The cluster's members. The list may include this node, so that all nodes can be given the same one.
+     * {@link ServerConfig#peers} returns it without this node.
      */
     public static final Setting<List<Peer>> PEERS = TABLE.declare(
                     "peers",

@@ -7,14 +7,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** Rules that involve more than one setting. */
+/** Validates the constraints that involve more than one setting. */
 final class ConfigConstraints {
-    /** A checkpoint has room for 64 lines, and the members need some. */
+    /** The maximum number of witnesses. A checkpoint holds at most 64 signatures, and the members need some of them. */
     private static final int WITNESSES_MAX = 32;
 
     private ConfigConstraints() {}
 
-    /** Adds a complaint for each rule that is broken. */
+    /** Adds an error to {@code errors} for each violated constraint. */
     static void check(GivenValues values, ConfigErrors errors) {
         tls(values, errors);
         if (values.get(ClusterSettings.HEARTBEAT_INTERVAL)
@@ -133,7 +133,10 @@ final class ConfigConstraints {
         }
     }
 
-    /** The other members must know both ports of this one, so the system cannot choose them. */
+    /**
+     * Checks that a cluster member's HTTP and Raft ports are fixed and valid. The other members must know both, so the
+     * operating system cannot choose them.
+     */
     private static void raftPort(GivenValues values, ConfigErrors errors) {
         boolean clustered = !values.get(ClusterSettings.PEERS).isEmpty()
                 || values.get(ClusterSettings.JOIN).isPresent()
@@ -154,9 +157,9 @@ final class ConfigConstraints {
     private static void tls(GivenValues values, ConfigErrors errors) {
         boolean certificate = values.get(TlsSettings.CERTIFICATE).isPresent();
         if (certificate != values.get(TlsSettings.KEY).isPresent()) {
-            Setting<?> there = certificate ? TlsSettings.CERTIFICATE : TlsSettings.KEY;
+            Setting<?> given = certificate ? TlsSettings.CERTIFICATE : TlsSettings.KEY;
             String missing = certificate ? "tls.key" : "tls.certificate";
-            add(values, errors, there, "needs " + missing + " as well");
+            add(values, errors, given, "needs " + missing + " as well");
         }
         Optional<?> authority = values.get(TlsSettings.CLIENT_CA);
         if (values.get(TlsSettings.CLIENT_AUTH) != ClientAuth.NONE && authority.isEmpty()) {

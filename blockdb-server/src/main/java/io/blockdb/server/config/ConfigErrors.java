@@ -5,16 +5,16 @@ import io.blockdb.settings.Setting;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Collects everything that is wrong with the settings, so that a user can correct all mistakes at once. */
+/** Collects all configuration errors, so that the user can correct them in one go. */
 final class ConfigErrors {
     private final List<String> list = new ArrayList<>();
 
-    /** Adds a mistake found at {@code where}. */
+    /** Adds an error. {@code where} is its source, such as a flag or a file position, and may be empty. */
     void add(String where, String what) {
         list.add(where.isEmpty() ? what : where + ": " + what);
     }
 
-    /** Adds that there is no setting of that name, and suggests the one that was probably meant. */
+    /** Adds an error for an unknown setting, and suggests a similar name if there is one. */
     void unknown(String where, String path) {
         int dot = path.lastIndexOf('.');
         List<String> known = new ArrayList<>();

@@ -2,7 +2,7 @@ package io.blockdb.server.config;
 
 import java.util.List;
 
-/** The settings are wrong, so nothing was started. The message has one line for each mistake. */
+/** Signals that the configuration is invalid. The message has one line for each error. */
 public final class ConfigException extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -13,7 +13,7 @@ public final class ConfigException extends Exception {
         this.mistakes = List.copyOf(mistakes);
     }
 
-    /** The mistakes, each with its position: {@code blockdb.toml:12:8: server.port must be …}. */
+    /** Returns the errors, each prefixed with its source: {@code blockdb.toml:12:8: server.port must be …}. */
     public List<String> mistakes() {
         return mistakes;
     }

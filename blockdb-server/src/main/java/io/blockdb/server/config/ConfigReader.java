@@ -17,27 +17,30 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Combines the settings. A flag overrides the environment, the environment overrides the file, and the file overrides
- * the default.
+ * Loads the server's configuration. A flag overrides the environment, the environment overrides the file, and the file
+ * overrides the default.
  *
- * <p>Threading: immutable. {@link #read} can be called again to pick up changes of the file.
+ * <p>Threading: immutable. {@link #read} can be called again to pick up changes to the file.
  */
 public final class ConfigReader {
-    /** The variable that names the settings file. */
+    /** The environment variable that names the configuration file. */
     private static final String FILE_VARIABLE = "BLOCKDB_CONFIG";
 
     private static final String PREFIX = "BLOCKDB_";
-    private static final Path USUAL_FILE = Path.of("blockdb.toml");
+    private static final Path DEFAULT_FILE = Path.of("blockdb.toml");
 
     private final Map<String, String> flags;
     private final Map<String, String> environment;
     private final @Nullable Path file;
 
     /**
-     * @param flags values as text, by the full name of the setting ({@link SettingFlag#setting})
-     * @param environment the variables of the environment
-     * @param file the file that {@code --config} names; null: the one that {@code BLOCKDB_CONFIG} names, else
-     *     {@code blockdb.toml} in the working directory if it exists
+     * Creates a reader for the given sources. Nothing is read until {@link #read}.
+     *
+     * @param flags the values of command-line flags as text, keyed by the setting's full name
+     *     ({@link SettingFlag#setting})
+     * @param environment the environment variables
+     * @param file the file that {@code --config} names. If null, the file that {@code BLOCKDB_CONFIG} names is used, or
+     *     else {@code blockdb.toml} in the working directory if it exists
      */
     public ConfigReader(Map<String, String> flags, Map<String, String> environment, @Nullable Path file) {
         this.flags = Map.copyOf(flags);
@@ -46,9 +49,9 @@ public final class ConfigReader {
     }
 
     /**
-     * Reads all sources.
+     * Reads, merges and validates the flags, the environment and the configuration file.
      *
-     * @throws ConfigException if any setting is wrong; it lists all mistakes
+     * @throws ConfigException if any setting is invalid. It lists all errors
      * @throws IOException if the file cannot be read
      */
     public LoadedConfig read() throws ConfigException, IOException {
@@ -63,12 +66,12 @@ public final class ConfigReader {
             fromEnvironment(setting, values, errors, notes);
         }
         noteUnknownVariables(notes);
-        refuseLostBackupKey(errors);
+        rejectMistypedBackupKey(errors);
         Path found = file(errors);
         if (found != null) {
             SettingsFile.read(found, values, errors);
             if (file == null && environment.getOrDefault(FILE_VARIABLE, "").isEmpty()) {
-                refuseOutboundSettings(values, errors);
+                rejectOutboundSettings(values, errors);
             }
         }
         if (errors.isEmpty()) {
@@ -83,7 +86,10 @@ public final class ConfigReader {
         return new LoadedConfig(values, environment, found, notes);
     }
 
-    /** A relative path begins in the working directory, but users may expect it to begin beside the settings. */
+    /**
+     * Adds a hint if a configured path is missing from the working directory, but exists beside the configuration file.
+     * Users may expect relative paths to start there.
+     */
     private static void noteOtherWorkingDirectory(Path settings, GivenValues values, List<String> notes) {
         Stream.of(
                         values.get(TlsSettings.CERTIFICATE),
@@ -97,13 +103,13 @@ public final class ConfigReader {
                                 + " working directory. Start the server in " + settings.getParent() + " to use it"));
     }
 
-    /** The default file: every setting with its default and an explanation. */
+    /** Returns the text of a configuration file that lists every setting with its default and its help. */
     public static String defaults() {
         return ConfigText.defaults();
     }
 
     private void fromEnvironment(Setting<?> setting, GivenValues values, ConfigErrors errors, List<String> notes) {
-        String taken = null;
+        String usedVariable = null;
         for (String variable : setting.serverVariables()) {
             String text = environment.getOrDefault(variable, "");
             if (text.isEmpty()) {
@@ -111,29 +117,36 @@ public final class ConfigReader {
             }
             if (setting.equals(ServerSettings.PORT) && text.matches("(tcp|udp|sctp)://.*")) {
                 notes.add(variable + "=" + text + " is ignored: Kubernetes sets it for a service of that name");
-            } else if (taken == null) {
-                taken = variable;
+            } else if (usedVariable == null) {
+                usedVariable = variable;
                 values.put(setting, text, SettingOrigin.environment(variable), errors);
-            } else if (!text.equals(environment.get(taken))) {
-                notes.add(variable + " is ignored: " + taken + " overrides it");
+            } else if (!text.equals(environment.get(usedVariable))) {
+                notes.add(variable + " is ignored: " + usedVariable + " overrides it");
             }
         }
     }
 
-    /** These slips would begin a plain backup, and a locked bucket keeps that readable. */
-    private void refuseLostBackupKey(ConfigErrors errors) {
+    /**
+     * Rejects an empty {@code --backup-key} and misspellings of its environment variable. Ignoring them would start an
+     * unencrypted backup, which could not be deleted from a locked bucket.
+     */
+    private void rejectMistypedBackupKey(ConfigErrors errors) {
         Setting<?> key = BackupSettings.KEY_FILE;
         if ("".equals(flags.get(key.path()))) {
             errors.add(
                     key.flagName(), "expected a file, found an empty text. For a plain backup, leave the option out");
         }
-        List<String> right = key.serverVariables();
+        List<String> correctNames = key.serverVariables();
         environment.keySet().stream()
                 .filter(name -> name.matches(PREFIX + "BACKUP_KEY(FILE|_PATH)?"))
-                .forEach(name -> errors.add(name, "this is not a setting. " + right.get(0) + " names the key's file"));
+                .forEach(name ->
+                        errors.add(name, "this is not a setting. " + correctNames.get(0) + " names the key's file"));
     }
 
-    /** A misspelt variable is only noted, not refused: other programs may use the same prefix. */
+    /**
+     * Adds a hint for each {@code BLOCKDB_} variable that looks like a misspelt setting. It is not an error, because
+     * other programs may use the same prefix.
+     */
     private void noteUnknownVariables(List<String> notes) {
         Map<String, String> known = new TreeMap<>();
         known.put(FILE_VARIABLE.substring(PREFIX.length()), FILE_VARIABLE);
@@ -158,7 +171,7 @@ public final class ConfigReader {
         }
         String named = environment.getOrDefault(FILE_VARIABLE, "");
         if (named.isEmpty()) {
-            return Files.exists(USUAL_FILE) ? USUAL_FILE : null;
+            return Files.exists(DEFAULT_FILE) ? DEFAULT_FILE : null;
         }
         try {
             return UserPath.of(named);
@@ -169,10 +182,10 @@ public final class ConfigReader {
     }
 
     /**
-     * Refuses the settings that run a command, or send a token or data. A file that the user did not name may have come
-     * with somebody else's data directory.
+     * Rejects outbound settings, which run a command or send credentials or data, in a configuration file that was
+     * found implicitly. Such a file may have come with someone else's data directory.
      */
-    private static void refuseOutboundSettings(GivenValues values, ConfigErrors errors) {
+    private static void rejectOutboundSettings(GivenValues values, ConfigErrors errors) {
         for (Setting<?> setting : Settings.ALL) {
             SettingOrigin origin = values.origin(setting);
             if (setting.outbound()

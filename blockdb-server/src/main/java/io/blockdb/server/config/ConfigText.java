@@ -8,7 +8,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.tomlj.Toml;
 
-/** Writes settings as text: the default file, the shipped file, and the settings in force. */
+/**
+ * Renders settings as TOML: the file of defaults, the file that ships with the distribution, and the effective
+ * configuration.
+ */
 final class ConfigText {
     private static final List<String> HEAD = List.of(
             "# Configuration file for blockdb-server, listing every setting with its default.",
@@ -42,9 +45,9 @@ final class ConfigText {
                 if (!setting.secret()) {
                     lines.add("");
                     setting.help().forEach(line -> lines.add("# " + line));
-                    String also = also(setting);
-                    if (!also.isEmpty()) {
-                        lines.add("# Also " + also + ".");
+                    String alternatives = flagsAndVariables(setting);
+                    if (!alternatives.isEmpty()) {
+                        lines.add("# Also " + alternatives + ".");
                     }
                     if (!value.apply(setting).equals(setting.standard())) {
                         lines.add("# The default is " + literal(setting, setting.standard())
@@ -57,7 +60,7 @@ final class ConfigText {
         return String.join("\n", lines) + "\n";
     }
 
-    private static String also(Setting<?> setting) {
+    private static String flagsAndVariables(Setting<?> setting) {
         List<String> names = new ArrayList<>(setting.flags());
         names.addAll(setting.variables());
         return String.join(", ", names);
@@ -67,7 +70,7 @@ final class ConfigText {
         return toml(setting.type().toFile(setting.declared(text)));
     }
 
-    /** Writes text, a number, a boolean or a list as TOML. */
+    /** Formats a string, number, boolean or list as a TOML value. */
     static String toml(Object value) {
         if (value instanceof List<?> list) {
             return list.stream().map(ConfigText::toml).collect(Collectors.joining(", ", "[", "]"));

@@ -9,19 +9,19 @@ import java.nio.charset.CoderResult;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Decodes text as editors save it: UTF-8 with or without a byte-order mark, or UTF-16 with one. Notepad and PowerShell
- * on Windows write both.
+ * Decodes a text file in the encodings that editors write: UTF-8 with or without a byte-order mark, or UTF-16 with one.
+ * Notepad and PowerShell on Windows produce both encodings.
  */
 public final class ConfigTextDecoder {
-    private static final String MARK = "\uFEFF";
+    private static final String BYTE_ORDER_MARK = "\uFEFF";
 
     private ConfigTextDecoder() {}
 
     /**
-     * The text of a file's bytes, without the mark.
+     * Decodes a file's content, and strips the byte-order mark.
      *
-     * @throws CharacterCodingException if the bytes are neither; the message says what is wrong and where, without the
-     *     file's name
+     * @throws CharacterCodingException if the content is not valid UTF-8 or UTF-16, or contains a zero character. The
+     *     message names the line, but not the file
      */
     public static String decode(byte[] bytes) throws CharacterCodingException {
         Charset charset = isUtf16(bytes) ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
@@ -38,7 +38,7 @@ public final class ConfigTextDecoder {
             throw new BadTextException("line " + line(text.substring(0, zero))
                     + " contains a zero byte; if this is UTF-16 without a byte-order mark, save the file as UTF-8");
         }
-        return text.startsWith(MARK) ? text.substring(1) : text;
+        return text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text;
     }
 
     private static boolean isUtf16(byte[] bytes) {
@@ -50,7 +50,7 @@ public final class ConfigTextDecoder {
         return 1 + before.chars().filter(c -> c == '\n').count();
     }
 
-    /** {@link CharacterCodingException} has no constructor that takes a message. */
+    /** A {@link CharacterCodingException} with a message, for which that class has no constructor. */
     private static final class BadTextException extends CharacterCodingException {
         private static final long serialVersionUID = 1;
 

@@ -7,22 +7,25 @@ import java.lang.management.ManagementFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Divides the process's file descriptors between connections and the database, so that connections never take those
- * that the database needs to open its files.
+ * Divides the process's file descriptors between connections and the database, so that clients cannot use up those that
+ * the database needs.
  *
- * @param limit the process's limit ({@code ulimit -n})
- * @param database how many files the database may keep open for reading
- * @param connections how many connections may be open
- * @param redisConnections how many connections of Redis clients may be open in addition
+ * @param limit the process's limit on open files ({@code ulimit -n})
+ * @param database the maximum number of files that the database keeps open for reading
+ * @param connections the maximum number of connections to the HTTP port
+ * @param redisConnections the maximum number of connections to the Redis port
  */
 public record FileDescriptorBudget(long limit, int database, int connections, int redisConnections) {
-    /** For the JVM's libraries, the log, the listener, and the files that the database writes. */
+    /**
+     * The descriptors set aside for the JVM's libraries, the log, the listening socket, and the files that the database
+     * writes.
+     */
     private static final int RESERVED = 160;
 
     private static final int FILES_MIN = 16;
     private static final int CONNECTIONS_MIN = 8;
 
-    /** The division for these settings in this process. */
+    /** Computes the budget from the settings and this process's limit on open files. */
     public static FileDescriptorBudget of(ServerConfig config) {
         boolean limited = ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean;
         return of(
@@ -35,10 +38,10 @@ public record FileDescriptorBudget(long limit, int database, int connections, in
 
     static FileDescriptorBudget of(ServerConfig config, long limit) {
         long shared = limit - RESERVED;
-        // If there are too few, each side gets half, or more if the other needs less.
+        // If descriptors are scarce, connections and the database each get half, or more if the other needs less.
         long wanted = connectionsWanted(config);
-        long left = Math.max(shared / 2, shared - wanted);
-        long files = Math.max(FILES_MIN, Math.min(filesWanted(config), left));
+        long databaseShare = Math.max(shared / 2, shared - wanted);
+        long files = Math.max(FILES_MIN, Math.min(filesWanted(config), databaseShare));
         long connections = Math.min(wanted, Math.max(CONNECTIONS_MIN, shared - files));
         long redis = connections * (wanted - config.get(ServerSettings.MAX_CONNECTIONS)) / wanted;
         return new FileDescriptorBudget(limit, (int) files, (int) (connections - redis), (int) redis);
@@ -53,7 +56,7 @@ public record FileDescriptorBudget(long limit, int database, int connections, in
         return (long) config.get(DatabaseSettings.OPEN_SSTABLES_MAX) + config.get(DatabaseSettings.OPEN_SEGMENTS_MAX);
     }
 
-    /** The engine's options for these settings, with no more open files than there are descriptors for. */
+    /** Returns the engine's options, with the limits on open segments and SSTables scaled down to fit this budget. */
     public Options options(ServerConfig config) {
         Options options = config.options();
         long wanted = filesWanted(config);
@@ -64,7 +67,9 @@ public record FileDescriptorBudget(long limit, int database, int connections, in
         return options.withOpenSegmentsMax(segments).withOpenSstablesMax(database - segments);
     }
 
-    /** What to do if there are too few file descriptors for these settings; null: there are enough. */
+    /**
+     * Returns a warning with advice if the settings need more file descriptors than the process has, otherwise null.
+     */
     public @Nullable String warning(ServerConfig config) {
         long wanted = connectionsWanted(config);
         int open = connections + redisConnections;

@@ -3,11 +3,13 @@ package io.blockdb.server.config;
 import io.blockdb.io.FileOwner;
 import io.blockdb.text.FileFailure;
 
-/** Describes a failure in words. Exceptions of the file system often have only the file's name as their message. */
+/** Produces readable messages for file system exceptions, whose own message is often only the file's name. */
 public final class FileErrorText {
     private FileErrorText() {}
 
-    /** The failure as text that names the file and what is wrong with it. */
+    /**
+     * Returns a message that names the file and the problem. If access to another user's file was denied, it says so.
+     */
     public static String text(Throwable failure) {
         return FileFailure.text(failure) + FileOwner.note(failure);
     }

@@ -9,31 +9,33 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The values of the settings, each with its origin. The first value put for a setting wins. */
+/**
+ * The setting values that the user has supplied, each with its origin. The first value for a setting wins, so sources
+ * are added in order of precedence.
+ */
 final class GivenValues implements SettingValues {
     private record ValueWithOrigin(Object value, SettingOrigin origin) {}
 
     private final Map<Setting<?>, ValueWithOrigin> given = new LinkedHashMap<>();
 
-    /** Puts a value written as text. If it is not valid, adds a complaint instead. */
+    /** Parses and stores a value from a flag or an environment variable. If it is invalid, adds an error instead. */
     <T> void put(Setting<T> setting, String text, SettingOrigin origin, ConfigErrors errors) {
         put(setting, () -> setting.type().parse(text), "'" + text + "'", origin, errors);
     }
 
-    /** Puts a value of a settings file. If it is not valid, adds a complaint instead. */
+    /**
+     * Converts and stores a value from the configuration file. If it is invalid, adds an error that quotes
+     * {@code found} instead.
+     */
     <T> void putToml(Setting<T> setting, Object value, String found, SettingOrigin origin, ConfigErrors errors) {
         put(setting, () -> setting.type().fromFile(value), found, origin, errors);
     }
 
     private <T> void put(
-            Setting<T> setting,
-            Supplier<Optional<T>> reading,
-            String found,
-            SettingOrigin origin,
-            ConfigErrors errors) {
+            Setting<T> setting, Supplier<Optional<T>> parser, String found, SettingOrigin origin, ConfigErrors errors) {
         Optional<T> value;
         try {
-            value = reading.get();
+            value = parser.get();
         } catch (InvalidPathException e) {
             errors.add(origin.where(), setting.path() + " cannot be " + found + ": " + e.getReason());
             return;
@@ -52,13 +54,13 @@ final class GivenValues implements SettingValues {
         return found == null ? setting.declared(setting.standard()) : (T) found.value();
     }
 
-    /** Where the value in force comes from. */
+    /** Returns the origin of the setting's effective value. */
     SettingOrigin origin(Setting<?> setting) {
         ValueWithOrigin found = given.get(setting);
         return found == null ? SettingOrigin.STANDARD : found.origin();
     }
 
-    /** The value in force as TOML; null for a secret. */
+    /** Returns the setting's effective value as TOML, or null if it is a secret. */
     <T> @Nullable String print(Setting<T> setting) {
         return setting.secret() ? null : ConfigText.toml(setting.type().toFile(get(setting)));
     }

@@ -11,7 +11,7 @@ import io.blockdb.settings.SettingTable;
 import io.blockdb.settings.SettingType;
 import java.time.Duration;
 
-/** The table {@code [limits]} of the settings. */
+/** The settings in the {@code [limits]} section: size limits, concurrency limits and timeouts for client requests. */
 public final class LimitSettings {
     static final SettingTable TABLE =
             new SettingTable("limits", "Size limits, concurrency limits and timeouts for client requests.");

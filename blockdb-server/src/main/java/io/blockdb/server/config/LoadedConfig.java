@@ -7,7 +7,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settings combined from flags, environment, file and defaults.
+ * The result of {@link ConfigReader#read}: the effective configuration, the origin of each value, and hints for the
+ * user.
  *
  * <p>Threading: immutable.
  */
@@ -17,7 +18,7 @@ public final class LoadedConfig {
     private final List<String> notes;
     private final GivenValues values;
 
-    /** Takes over the values, which must not change afterwards. */
+    /** Takes ownership of {@code values}, which must not be modified afterwards. */
     LoadedConfig(GivenValues values, Map<String, String> variables, @Nullable Path file, List<String> notes) {
         this.config = new ServerConfig(values, variables);
         this.file = file;
@@ -25,27 +26,27 @@ public final class LoadedConfig {
         this.values = values;
     }
 
-    /** The settings in force. */
+    /** Returns the effective configuration. */
     public ServerConfig config() {
         return config;
     }
 
-    /** The file that was read; null: there was none. */
+    /** Returns the configuration file that was read, or null if there was none. */
     public @Nullable Path file() {
         return file;
     }
 
-    /** Hints about probable mistakes, one sentence each, such as a variable whose name is nearly a setting's. */
+    /** Returns hints about probable mistakes, one sentence each, such as a misspelt environment variable. */
     public List<String> notes() {
         return notes;
     }
 
-    /** The settings in force in the format of the settings file, each with its origin. Secrets are not included. */
+    /** Returns the effective configuration as TOML, with each value's origin in a comment. Secrets are omitted. */
     public String effective() {
         return ConfigText.effective(values);
     }
 
-    /** The full names of the settings whose values differ from the other's. */
+    /** Returns the full names of the settings whose values differ from those in {@code other}. */
     public List<String> differences(LoadedConfig other) {
         return Settings.ALL.stream()
                 .filter(setting -> !values.get(setting).equals(other.values.get(setting)))

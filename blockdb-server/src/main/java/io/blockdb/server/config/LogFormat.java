@@ -2,9 +2,9 @@ package io.blockdb.server.config;
 
 /** The format of log lines. */
 public enum LogFormat {
-    /** Plain text for people. */
+    /** Human-readable text. */
     PLAIN("plain"),
-    /** One JSON object a line, for machines. */
+    /** One JSON object per line. */
     JSON("json");
 
     private final String word;
@@ -13,7 +13,7 @@ public enum LogFormat {
         this.word = word;
     }
 
-    /** The word in the settings. */
+    /** Returns the value as it is written in {@code logging.format}. */
     @Override
     public String toString() {
         return word;

@@ -8,34 +8,37 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Log levels, written as in {@code info,io.blockdb.raft=trace}.
+ * The log levels of {@code logging.level}, written as in {@code info,io.blockdb.raft=trace}.
  *
  * @param root the level of all loggers that are not named
- * @param named levels by logger name, in the order written; each also applies to the loggers below it
+ * @param named the levels by logger name, in the order written. Each also applies to that logger's descendants
  */
 public record LogLevels(Level root, Map<String, Level> named) {
-    /** The level of a logger. */
+    /** The minimum severity that a logger writes. */
     public enum Level {
-        /** Every step. */
+        /** Logs everything, including individual steps. */
         TRACE,
-        /** Details that help to find a fault. */
+        /** Logs diagnostic details, and all more severe messages. */
         DEBUG,
-        /** Important events. */
+        /** Logs important events, warnings and errors. */
         INFO,
-        /** Something that needs attention. */
+        /** Logs warnings and errors. */
         WARN,
-        /** Failures. */
+        /** Logs only errors. */
         ERROR,
-        /** Nothing. */
+        /** Logs nothing. */
         OFF
     }
 
-    /** Copies the map. */
+    /** Makes an unmodifiable copy of {@code named}, preserving its order. */
     public LogLevels {
         named = java.util.Collections.unmodifiableMap(new LinkedHashMap<>(named));
     }
 
-    /** Parses levels; empty if the text is not valid. The root logger's default is {@code info}. */
+    /**
+     * Parses a value of {@code logging.level}, or returns empty if it is invalid. The root level defaults to
+     * {@code info}.
+     */
     static Optional<LogLevels> parse(String text) {
         Level root = null;
         Map<String, Level> named = new LinkedHashMap<>();
@@ -64,7 +67,7 @@ public record LogLevels(Level root, Map<String, Level> named) {
                 .findFirst();
     }
 
-    /** The levels in the form that {@link #parse} reads. */
+    /** Returns the levels in the form that {@link #parse} reads. */
     @Override
     public String toString() {
         return Stream.concat(

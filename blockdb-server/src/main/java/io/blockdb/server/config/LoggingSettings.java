@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The table {@code [logging]} of the settings. */
+/** The settings in the {@code [logging]} section, which configure the server's log. */
 public final class LoggingSettings {
     static final SettingTable TABLE = new SettingTable("logging", "Server logging.");
 

@@ -9,18 +9,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Who can reach the server, and how it is protected.
+ * Describes who can reach the server over the network, and how it is protected.
  *
- * @param loopback whether only this machine reaches it
- * @param encrypted whether it speaks TLS
- * @param authenticated whether callers must authenticate
- * @param clustered whether it also has an unprotected port for the other members of a cluster
+ * @param loopback whether the server listens only on a loopback address
+ * @param encrypted whether it uses TLS
+ * @param authenticated whether authentication is enabled
+ * @param clustered whether it is a cluster member whose Raft port has neither a shared secret nor a certificate
  */
 public record NetworkExposure(boolean loopback, boolean encrypted, boolean authenticated, boolean clustered) {
     /**
-     * The exposure of a server with these settings.
+     * Determines the exposure of a server with the given settings.
      *
-     * @throws UnknownHostException if the host has no address
+     * @throws UnknownHostException if {@code server.host} cannot be resolved
      */
     public static NetworkExposure of(ServerConfig config) throws UnknownHostException {
         boolean loopback = Arrays.stream(InetAddress.getAllByName(config.get(ServerSettings.HOST)))
@@ -35,12 +35,18 @@ public record NetworkExposure(boolean loopback, boolean encrypted, boolean authe
                         && config.get(ClusterSettings.CERTIFICATE).isEmpty());
     }
 
-    /** Whether other machines can reach the server without TLS or without authentication. */
+    /**
+     * Returns whether other machines can reach the server while it lacks TLS, authentication or protection of the Raft
+     * port.
+     */
     public boolean open() {
         return !loopback && !(encrypted && authenticated && !clustered);
     }
 
-    /** A sentence for each lack of protection, with its remedy, by a short name. Empty if there is none. */
+    /**
+     * Returns a warning with its remedy for each missing protection, keyed by a short name. Empty on a loopback
+     * address.
+     */
     public Map<String, String> warnings() {
         Map<String, String> warnings = new LinkedHashMap<>();
         if (!loopback && !encrypted) {
@@ -65,9 +71,10 @@ public record NetworkExposure(boolean loopback, boolean encrypted, boolean authe
     }
 
     /**
-     * Explains why the server does not start while security is required, and how to resolve it.
+     * Returns the error message for a server that does not start because of {@code server.require_security}. It lists
+     * the missing protections.
      *
-     * @param config the settings that this exposure was made from
+     * @param config the settings from which this exposure was determined
      */
     public String refusal(ServerConfig config) {
         List<String> missing = new ArrayList<>();

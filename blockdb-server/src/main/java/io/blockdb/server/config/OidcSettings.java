@@ -11,7 +11,7 @@ import java.net.URISyntaxException;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** The table {@code [auth.oidc]} of the settings. */
+/** The settings in the {@code [auth.oidc]} section: single sign-on with OpenID Connect. */
 public final class OidcSettings {
     private static final Pattern LOOPBACK = Pattern.compile("localhost|\\[::1]|127(\\.\\d{1,3}){3}");
 
@@ -34,7 +34,7 @@ public final class OidcSettings {
 
     private OidcSettings() {}
 
-    /** Whether an address uses TLS, or stays on this machine. */
+    /** Returns whether a URL uses HTTPS, or HTTP to a loopback host, and contains no user information. */
     public static boolean isSecure(String address) {
         try {
             URI uri = new URI(address);

@@ -6,7 +6,7 @@ import static io.blockdb.settings.SettingTypes.whole;
 import io.blockdb.settings.Setting;
 import io.blockdb.settings.SettingTable;
 
-/** The table {@code [redis]} of the settings. */
+/** The settings in the {@code [redis]} section, which configure the Redis protocol. */
 public final class RedisSettings {
     static final SettingTable TABLE = new SettingTable("redis", "Redis protocol (RESP).");
 

@@ -6,10 +6,11 @@ import java.net.URI;
 import java.util.Optional;
 
 /**
- * A witness of this server's ledgers. {@link #toString} is its form in the settings.
+ * An external witness that cosigns this server's checkpoints. {@link #toString} returns its form in
+ * {@code anchors.witnesses}.
  *
- * @param key its key
- * @param prefix its address, without {@code /add-checkpoint}
+ * @param key the witness's public key
+ * @param prefix the witness's base URL, without {@code /add-checkpoint}
  */
 public record RemoteWitness(NoteKey key, URI prefix) {
     static Optional<RemoteWitness> parse(String text) {

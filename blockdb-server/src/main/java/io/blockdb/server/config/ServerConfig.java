@@ -15,18 +15,25 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings in force: {@code config.get(LimitSettings.KEY_SIZE)}. The other methods say what follows from several
- * settings.
+ * The server's effective configuration. A single setting is read as in {@code config.get(LimitSettings.KEY_SIZE)}. The
+ * other methods return derived values or modified copies.
  *
  * <p>Threading: immutable.
  */
 public final class ServerConfig implements SettingValues {
     private final Map<Setting<?>, Object> values = new HashMap<>();
     private final @Nullable Bucket backupBucket;
-    /** Whether the data directory is that of a member, whatever the settings say. */
+    /**
+     * Whether the data directory belongs to a cluster member. The server is then clustered even if the settings name no
+     * peers.
+     */
     private final boolean member;
 
-    /** @param variables those of the environment, which have the credentials of the backup's bucket */
+    /**
+     * Copies the effective value of every setting from {@code given}.
+     *
+     * @param variables the environment variables, which supply the credentials for the backup's bucket
+     */
     ServerConfig(SettingValues given, Map<String, String> variables) {
         for (Setting<?> setting : Settings.ALL) {
             values.put(setting, given.get(setting));
@@ -44,17 +51,17 @@ public final class ServerConfig implements SettingValues {
         this.member = member;
     }
 
-    /** The defaults of all settings. */
+    /** Returns a configuration in which every setting has its default. */
     public static ServerConfig defaults() {
         return of(Map.of());
     }
 
     /**
-     * The defaults, except for some settings. For a server inside another program.
+     * Returns the defaults with the given overrides, for a server that is embedded in another program.
      *
-     * @param settings values by the full name of the setting, such as {@code server.port}, written as in the
-     *     environment
-     * @throws IllegalArgumentException if a setting does not exist or does not accept its value
+     * @param settings values keyed by the setting's full name, such as {@code server.port}, and written as in
+     *     environment variables
+     * @throws IllegalArgumentException if a setting is unknown or its value is invalid
      */
     public static ServerConfig of(Map<String, String> settings) {
         ConfigErrors errors = new ConfigErrors();
@@ -80,45 +87,51 @@ public final class ServerConfig implements SettingValues {
         return (T) Objects.requireNonNull(values.get(setting), "not a setting of the server");
     }
 
-    /** Leaves out the values, because also an address may contain a secret. */
+    /** Names only the node, and omits all other values, because even a URL may contain a secret. */
     @Override
     public String toString() {
         return "the settings of " + get(ClusterSettings.NODE_ID);
     }
 
-    /** The engine's options. */
+    /** Returns the storage engine's options for this configuration. */
     public Options options() {
         return DatabaseSettings.options(this)
                 .withLedgerName(get(ClusterSettings.NAME))
                 .withNodeName(get(ClusterSettings.NODE_ID));
     }
 
-    /** Where the continuous backup is; null: there is none. */
+    /** Returns the destination of the continuous backup, or null if there is no such backup. */
     public @Nullable Bucket backupBucket() {
         return backupBucket;
     }
 
-    /** Whether the server speaks TLS. It has a certificate and a key then. */
+    /** Returns whether TLS is enabled, in which case both a certificate and a key are configured. */
     public boolean speaksTls() {
         return get(TlsSettings.CERTIFICATE).isPresent();
     }
 
-    /** Whether the server speaks the protocol of Redis. */
+    /** Returns whether the Redis protocol is enabled. */
     public boolean speaksRedis() {
         return get(RedisSettings.PORT) != 0;
     }
 
-    /** Whether this node is part of a cluster, or is about to join one. With shards, one node is a cluster too. */
+    /**
+     * Returns whether this node belongs to a cluster or is about to join one. A single node with several shards also
+     * counts as a cluster.
+     */
     public boolean clustered() {
         return member || !peers().isEmpty() || get(ClusterSettings.JOIN).isPresent() || get(ClusterSettings.SHARDS) > 1;
     }
 
-    /** The other nodes, without this one. */
+    /** Returns the entries of {@code cluster.peers}, without this node's own. */
     public List<Peer> peers() {
         return get(ClusterSettings.PEERS).stream().filter(peer -> !isOwn(peer)).toList();
     }
 
-    /** This node's entry in the list of peers, which says how the others reach it; null: there is none. */
+    /**
+     * Returns this node's own entry in {@code cluster.peers}, which is the address at which the others reach it, or
+     * null if there is none.
+     */
     public @Nullable Peer ownPeer() {
         return get(ClusterSettings.PEERS).stream()
                 .filter(this::isOwn)
@@ -131,8 +144,9 @@ public final class ServerConfig implements SettingValues {
     }
 
     /**
-     * The same settings for a detached copy. They name nothing that the original uses: no member, bucket, anchor or
-     * key. With shards the copy has a port for members, so it gets a secret that nobody knows.
+     * Returns this configuration adapted for a detached copy of a database, which must not use the original's peers,
+     * backup, anchors or signing key. A sharded copy still opens a Raft port, so the cluster secret is replaced by a
+     * random one.
      */
     public ServerConfig detached() {
         ServerConfig defaults = defaults();
@@ -155,15 +169,16 @@ public final class ServerConfig implements SettingValues {
         return new ServerConfig(this, changes, false);
     }
 
-    /** The same settings with {@code cluster.join} set to the address of a member. */
+    /** Returns a copy of this configuration with {@code cluster.join} set to a member's address. */
     public ServerConfig joining(String address) {
         return new ServerConfig(this, Map.of(ClusterSettings.JOIN, Optional.of(address)), false);
     }
 
     /**
-     * The same settings for the member that a data directory belongs to. They must name no other nodes.
+     * Returns a copy with the node ID and shard layout of the cluster member that owns the data directory. It replaces
+     * {@code cluster.peers}, so this configuration must name no other nodes.
      *
-     * @param own where the other members look for it; null if that is not known
+     * @param own the address at which the other members expect this one, or null if it is unknown
      */
     public ServerConfig asMember(String nodeId, @Nullable Peer own, int shards, int replicationFactor) {
         int raftPort = get(ClusterSettings.RAFT_PORT);

@@ -15,7 +15,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** The table {@code [server]} of the settings. */
+/** The settings in the {@code [server]} section: the network listener and HTTP. */
 public final class ServerSettings {
     static final SettingTable TABLE = new SettingTable("server", "Network and HTTP settings.");
 

@@ -5,16 +5,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A command-line option that sets a setting.
+ * A command-line option of the server that sets a setting.
  *
  * @param setting the setting's full name, such as {@code server.port}
  * @param names the option's names, such as {@code -p} and {@code --port}
- * @param label what the help calls its value; empty: it takes no value
- * @param value the value it sets if it takes none; else empty
- * @param purpose the help text, with the default
+ * @param label the placeholder for the option's argument in the help, or empty if it takes none
+ * @param value the value that an option without an argument assigns, otherwise empty
+ * @param purpose the help text, including the default
  */
 public record SettingFlag(String setting, List<String> names, String label, String value, String purpose) {
-    /** All options, in the order of the shipped file. */
+    /** Returns the options of all settings that have one, in the order of the configuration file. */
     public static List<SettingFlag> all() {
         List<SettingFlag> flags = new ArrayList<>();
         for (Setting<?> setting : Settings.ALL) {

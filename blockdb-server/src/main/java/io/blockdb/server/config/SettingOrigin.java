@@ -1,13 +1,13 @@
 package io.blockdb.server.config;
 
 /**
- * Where a value comes from.
+ * Where the value of a setting comes from.
  *
  * @param source the kind of source
- * @param where the source as a user knows it: {@code --port}, {@code BLOCKDB_HOST}, {@code blockdb.toml:12:8}
+ * @param where the source as shown to the user: {@code --port}, {@code BLOCKDB_HOST} or {@code blockdb.toml:12:8}
  */
 record SettingOrigin(Source source, String where) {
-    /** The kinds of sources, the ones that override the others first. */
+    /** The kinds of source, in order of decreasing precedence. */
     enum Source {
         FLAG,
         ENVIRONMENT,

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** All settings, in the order of the shipped file. */
+/** The registry of all server settings, in the order of the configuration file. */
 final class Settings {
     static final List<SettingTable> TABLES = List.of(
             ServerSettings.TABLE,
@@ -39,12 +39,12 @@ final class Settings {
         return map;
     }
 
-    /** The setting with that full name; null: there is none. */
+    /** Returns the setting with a full name such as {@code server.port}, or null if there is none. */
     static @Nullable Setting<?> named(String path) {
         return BY_PATH.get(path);
     }
 
-    /** The names of the TOML tables, in order. */
+    /** Returns the names of the configuration file's sections (TOML tables), in order. */
     static List<String> tableNames() {
         return TABLES.stream().map(SettingTable::name).toList();
     }

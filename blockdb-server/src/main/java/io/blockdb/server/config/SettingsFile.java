@@ -15,42 +15,42 @@ import org.tomlj.TomlParseResult;
 import org.tomlj.TomlPosition;
 import org.tomlj.TomlTable;
 
-/** Reads a settings file. */
+/** Parses a TOML configuration file, and reports each error with its line and column. */
 final class SettingsFile {
     private static final long SIZE_MAX = 1 << 20;
     private static final int SYNTAX_ERRORS_SHOWN = 10;
 
     private final String name;
     private final GivenValues values;
-    private final ConfigErrors complaints;
+    private final ConfigErrors configErrors;
 
-    private SettingsFile(String name, GivenValues values, ConfigErrors complaints) {
+    private SettingsFile(String name, GivenValues values, ConfigErrors configErrors) {
         this.name = name;
         this.values = values;
-        this.complaints = complaints;
+        this.configErrors = configErrors;
     }
 
     /**
-     * Adds the file's values, and a complaint for each mistake.
+     * Adds the file's settings to {@code values}, and its errors to {@code configErrors}.
      *
-     * @throws IOException if it cannot be read
+     * @throws IOException if the file cannot be read
      */
-    static void read(Path file, GivenValues values, ConfigErrors complaints) throws IOException {
+    static void read(Path file, GivenValues values, ConfigErrors configErrors) throws IOException {
         if (Files.isDirectory(file)) {
             throw new IOException(file + " is a directory; expected a configuration file");
         }
         if (Files.size(file) > SIZE_MAX) {
-            complaints.add(file.toString(), "larger than 1 MB: not a configuration file");
+            configErrors.add(file.toString(), "larger than 1 MB: not a configuration file");
             return;
         }
         String text;
         try {
             text = ConfigTextDecoder.decode(Files.readAllBytes(file));
         } catch (CharacterCodingException e) {
-            complaints.add(file.toString(), String.valueOf(e.getMessage()));
+            configErrors.add(file.toString(), String.valueOf(e.getMessage()));
             return;
         }
-        new SettingsFile(file.toString(), values, complaints).read(text);
+        new SettingsFile(file.toString(), values, configErrors).read(text);
     }
 
     private void read(String text) {
@@ -59,7 +59,7 @@ final class SettingsFile {
             // Nothing else is checked after a syntax error: the parser may have put later lines into the wrong table.
             List<TomlParseError> errors = toml.errors();
             for (TomlParseError error : errors.subList(0, Math.min(SYNTAX_ERRORS_SHOWN, errors.size()))) {
-                complaints.add(place(error.position()), String.valueOf(error.getMessage()));
+                configErrors.add(location(error.position()), String.valueOf(error.getMessage()));
             }
             return;
         }
@@ -70,8 +70,9 @@ final class SettingsFile {
             } else if (value instanceof TomlTable) {
                 unknownTable(section, toml.inputPositionOf(List.of(section)));
             } else if (Settings.tableNames().contains(section)) {
-                complaints.add(
-                        place(toml.inputPositionOf(List.of(section))), section + " must be a table: [" + section + "]");
+                configErrors.add(
+                        location(toml.inputPositionOf(List.of(section))),
+                        section + " must be a table: [" + section + "]");
             } else {
                 outsideOfTables(section, toml.inputPositionOf(List.of(section)));
             }
@@ -90,41 +91,44 @@ final class SettingsFile {
     }
 
     private void setting(String section, String key, @Nullable Object value, @Nullable TomlPosition position) {
-        String where = place(position);
+        String where = location(position);
         Setting<?> setting = Settings.named(section + "." + key);
         if (setting == null || value == null) {
-            complaints.unknown(where, section + "." + key);
+            configErrors.unknown(where, section + "." + key);
         } else if (setting.secret()) {
-            complaints.add(
+            configErrors.add(
                     where,
                     setting.path() + " is a secret and cannot be set in this file: set "
                             + setting.serverVariables().get(0) + ", or name a file in " + setting.path() + "_file");
         } else {
             Object plain = value instanceof TomlArray array ? array.toList() : value;
-            values.putToml(setting, plain, shown(value), SettingOrigin.file(where), complaints);
+            values.putToml(setting, plain, shown(value), SettingOrigin.file(where), configErrors);
         }
     }
 
     private void unknownTable(String section, @Nullable TomlPosition position) {
         String nearest = Spelling.nearest(section, Settings.tableNames());
-        complaints.add(
-                place(position),
+        configErrors.add(
+                location(position),
                 "unknown table [" + section + "]"
                         + (nearest == null ? "" : " (did you mean [" + nearest + "]?)")
                         + "; there are [" + String.join("], [", Settings.tableNames()) + "]");
     }
 
-    /** The setting may exist, and only its table header may be missing. */
+    /**
+     * Reports a key that precedes all section headers. If a setting has that name, the error says which section it
+     * belongs in.
+     */
     private void outsideOfTables(String key, @Nullable TomlPosition position) {
         List<String> tables = Settings.ALL.stream()
                 .filter(setting -> setting.name().equals(key))
                 .map(setting -> "[" + setting.table() + "]")
                 .toList();
         if (tables.isEmpty()) {
-            complaints.unknown(place(position), key);
+            configErrors.unknown(location(position), key);
         } else {
-            complaints.add(
-                    place(position),
+            configErrors.add(
+                    location(position),
                     "'" + key + "' is outside of any table; it belongs under " + String.join(" or ", tables));
         }
     }
@@ -139,7 +143,7 @@ final class SettingsFile {
         return value instanceof String text ? ConfigText.toml(text) : value.toString();
     }
 
-    private String place(@Nullable TomlPosition position) {
+    private String location(@Nullable TomlPosition position) {
         return position == null ? name : name + ":" + position.line() + ":" + position.column();
     }
 }

@@ -10,7 +10,7 @@ import io.blockdb.settings.SettingTable;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** The table {@code [tls]} of the settings. */
+/** The settings in the {@code [tls]} section: the server's certificate, and client certificates. */
 public final class TlsSettings {
     static final SettingTable TABLE =
             new SettingTable("tls", "TLS certificates. Renewed files are reloaded automatically.");

@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** The table {@code [witness]} of the settings. */
+/** The settings in the {@code [witness]} section, which make this server a witness for other logs. */
 public final class WitnessSettings {
     static final SettingTable TABLE =
             new SettingTable("witness", "This server as a witness for other logs. See docs/audit/witnesses.md.");

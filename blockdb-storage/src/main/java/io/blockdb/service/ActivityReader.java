@@ -35,8 +35,8 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
     private static final int SHARE_MIN = 8;
 
     /**
-     * The number of entries to read in a second attempt, when hiding {@link Bookkeeping} entries has shortened a page
-     * whose limit is below this number.
+     * The number of entries to read when a small page is read again, because hiding {@link Bookkeeping} entries left it
+     * short.
      */
     private static final int CANDIDATES_MIN = 250;
 

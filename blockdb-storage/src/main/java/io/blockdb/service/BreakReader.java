@@ -77,10 +77,12 @@ public final class BreakReader {
         List<StoreSnapshot> read(ReadPoint at) throws IOException;
 
         /**
-         * Returns snapshots from which to read a watermark that is valid for the ledger entries of {@code table} up to
-         * {@code at}. They may be older than those of {@link #read}, so that every transaction that they show as
-         * committed has written its entries of the table in blocks up to {@code at}. A participant shard writes its
-         * entries after the commit point, so a watermark can reach the ledger before the entries that it covers.
+         * Returns snapshots like {@link #read}, but possibly older ones, so that a watermark read from them is valid
+         * for the entries of {@code table} up to {@code at}. Every transaction that they show as committed has written
+         * its entries of that table by {@code at}.
+         *
+         * <p>This is needed because a participant shard writes its entries after the commit point, so a watermark can
+         * reach the ledger before the entries that it covers.
          */
         default List<StoreSnapshot> readWritten(TableName table, ReadPoint at) throws IOException {
             return read(at);

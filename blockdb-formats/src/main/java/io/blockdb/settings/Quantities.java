@@ -18,7 +18,7 @@ final class Quantities {
     private Quantities() {}
 
     private static Map<String, Duration> timeUnits() {
-        Map<String, Duration> units = new LinkedHashMap<>(); // in order of decreasing length
+        Map<String, Duration> units = new LinkedHashMap<>(); // largest unit first
         units.put("d", Duration.ofDays(1));
         units.put("h", Duration.ofHours(1));
         units.put("m", Duration.ofMinutes(1));

@@ -48,7 +48,10 @@ final class CallLoop implements FollowUpExecutor {
         lane.wake();
     }
 
-    /** Offers the follow-up to the {@link #writer}. It may block, so it never runs as part of the loop. */
+    /**
+     * Offers a follow-up task to the {@link #writer}'s thread. A follow-up may block, so the loop itself never accepts
+     * one.
+     */
     @Override
     public void followUp(Runnable followUp, Runnable otherwise) {
         writer.followUp(followUp, otherwise);

@@ -77,7 +77,10 @@ final class GrpcCall implements Stream.Listener {
     private volatile boolean repeatable;
     private volatile String leader = "";
 
-    /** Releases the slot that the call currently occupies: as a request, a change stream or an "other" call. */
+    /**
+     * Releases the call's current slot in a concurrency limit: that for requests, for change streams, or for all
+     * remaining calls.
+     */
     private volatile Runnable releaseSlot;
 
     private volatile byte @Nullable [] reply;
@@ -154,8 +157,8 @@ final class GrpcCall implements Stream.Listener {
     }
 
     /**
-     * Returns the executor for the handler's work. Quick reads run on the event loop, and quick writes on its writer.
-     * Other methods, and all methods if reads may wait for other members, run on the thread pool.
+     * Returns the executor for the handler's work. Without shards, a {@link GrpcMethod#quick} read runs on the event
+     * loop, and a quick write on the loop's writer. Everything else runs on the thread pool.
      */
     Executor workers() {
         if (method == null || !method.quick() || server.waitsForMembers) {

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Checks receipts of BlockDB, proofs of state, and the growth of a ledger, with only the public keys.
+"""Verifies BlockDB's receipts, state proofs and consistency proofs offline, using only the public keys.
 
-It was written from the specification, docs/internals/LEDGER.md, and shares no code with the server. It needs only the
-standard library of Python 3.8 or newer, and is short enough for an auditor to read before using it. The Python client
-has this same file as its verifier.
+This script was written from the specification, docs/internals/LEDGER.md, and shares no code with the server. It needs
+only the standard library of Python 3.8 or newer, and is short enough for an auditor to read before using it. The Python
+client uses the same file as its verifier.
 
   verify_receipt.py receipt RECEIPT.json --key VKEY[,VKEY...] [--key ...] [--threshold K] [--value FILE]
       [--witnesses POLICY] [--stamp-ca ROOTS.pem]
@@ -13,25 +13,34 @@ has this same file as its verifier.
       [--get KEY | --history KEY | --prefix P | --from A --to B] [--key-encoding base64|hex]
       [--at HEIGHT] [--at-least HEIGHT]
 
-RECEIPT.json may also be the bundle of a transaction. The keys may belong to several ledgers; the threshold holds for
-each. Each --key is one signer: its keys, including retired ones, separated by commas or line feeds, or a file with
-them. With a threshold above 1, a single --key lists all signers: one in each line, or in each paragraph if it has empty
-lines. FILE '-' reads standard input.
---key may also be the output of 'blockdb-cli key list', which names all signers and ends the retired keys. What a
-retired key has signed is fully proved only with --consistency, the output of 'prove-consistency --to KEY_LIST'.
-POLICY is a C2SP tlog-policy, or lists the keys of witnesses that must all have cosigned. --stamp-ca demands a time
-stamp, and runs the program openssl to check it.
-PROOF.json is {"old_size": m, "new_size": n, "proof": ["base64", ...], "checkpoint": "the newer note"}; the last field
-is optional. Exit status: 0 valid, 1 not valid, 2 wrong usage, 3 a file cannot be read, so nothing was checked.
+RECEIPT.json may also be a transaction's bundle. The file name '-' reads standard input.
 
-A receipt proves that the history which the signers vouch for contains this entry at this position. It does not prove
-that there is no newer entry, that another key is absent, that a list is complete, that a write-once key was written
-only once, or that the entry has not expired or been erased since. The time is only that of the writer's clock.
+Each --key gives the public keys of one signer (server), including retired ones, separated by commas or line feeds, or
+names a file that contains them. With a threshold above 1, a single --key may list all signers: one per line, or one per
+paragraph if there are empty lines. The keys may belong to several ledgers, and the threshold applies to each ledger.
 
-A proof of state shows the newest entry, absence, a whole history or a whole list. PAGES.jsonl comes from --proof of
-get, history or scan. The options ask your own question; without any, it is all keys. A valid proof of absence also has
-the exit status 0. With shards, a list needs a key of each, and its HEIGHT has one number for each, such as 12.40.7.
-The file may then also have transactions that are committed within these blocks, and write some entries after them.
+--key may also be the output of 'blockdb-cli key list', which names all signers and each retired key's last valid block.
+A retired key's signature is fully proved only with --consistency, the output of 'prove-consistency --to KEY_LIST'.
+
+POLICY is a C2SP tlog-policy, or a list of the keys of witnesses that must all have cosigned. --stamp-ca requires a
+trusted timestamp, and runs the program openssl to check it.
+
+PROOF.json is {"old_size": m, "new_size": n, "proof": ["base64", ...], "checkpoint": "the newer note"}. The last field
+is optional.
+
+Exit status: 0 valid, 1 not valid, 2 wrong usage, 3 a file cannot be read, so nothing was checked.
+
+A receipt proves that the signed history contains this entry at this position. It does not prove that there is no newer
+entry, that another key is absent, that a list is complete, that a write-once key was written only once, or that the
+entry has not expired or been erased since. The entry's time comes only from the writer's clock.
+
+A state proof shows a key's newest entry, a key's absence, a whole history or a whole list. PAGES.jsonl comes from the
+--proof option of get, history or scan. The options state the query that the proof must answer; the default is all keys.
+A valid proof of absence also has the exit status 0.
+
+With shards, checking a list needs a public key of each shard, and HEIGHT has one number for each shard, such as
+12.40.7. PAGES.jsonl may then also contain transactions that committed within those heights, but wrote some of their
+entries in later blocks.
 """
 
 from __future__ import annotations
@@ -62,21 +71,21 @@ EMPTY_ROOT = hashlib.sha256(b"").digest()
 
 T = TypeVar("T")
 Point = Tuple[int, int, int, int]
-# Takes a public key, a message and a signature, as signature_holds does.
+# A function that verifies an Ed25519 signature, given the public key, the message and the signature.
 SignatureCheck = Callable[[bytes, bytes, bytes], bool]
 
 
 class Refused(Exception):
-    """A check failed; the text names the violated rule."""
+    """A check failed. The message names the violated rule."""
 
 
 class Unreadable(Refused):
-    """The input cannot be read, so nothing was checked. It is neither proved nor disproved."""
+    """The input cannot be parsed, so it is neither proved nor disproved."""
 
 
 @contextlib.contextmanager
 def reading() -> Iterator[None]:
-    """Marks a parser: what it refuses is unreadable."""
+    """Marks a block or function as parsing code: a `Refused` exception within it becomes `Unreadable`."""
     try:
         yield
     except Refused as refused:
@@ -179,7 +188,7 @@ def canonical_base64(text: Any, what: str) -> bytes:
         raw = binascii.a2b_base64(text)
         if binascii.b2a_base64(raw, newline=False).decode("ascii") == text:
             return raw
-        base64.b64decode(text, validate=True)  # This is slow, and only finds the cause.
+        base64.b64decode(text, validate=True)  # Slow, and called only to choose the error message.
     except (ValueError, binascii.Error):
         raise Refused(what + " is not base64") from None
     raise Refused(what + " is not canonical base64")
@@ -198,9 +207,9 @@ def check_text(text: str, what: str) -> None:
 
 
 class NoteKey:
-    """An Ed25519 key with any name. Its type is 1 for a log, and 4 for a witness.
+    """A named Ed25519 public key for signed notes. Its type is 1 for a log, and 4 for a witness.
 
-    A policy may also have a key of an unknown type, which signs nothing.
+    With `allow_unknown`, as in a witness policy, a key of another type is accepted, but none of its signatures count.
     """
 
     def __init__(self, text: str, kind: int, *, allow_unknown: bool = False) -> None:
@@ -225,7 +234,7 @@ class NoteKey:
 
 
 class KeyEnd(NamedTuple):
-    """Where a key list ends a key. The key counts only for the blocks of this tree."""
+    """The last valid tree of a retired key, from a key list. The key's signatures count only for that tree's blocks."""
 
     size: int
     root: bytes
@@ -233,7 +242,7 @@ class KeyEnd(NamedTuple):
 
 
 class VerifierKey(NoteKey):
-    """A key of a ledger. If it comes from a key list, its end may follow: "VKEY until SIZE ROOT [stolen]"."""
+    """A ledger's public key. A retired key from a key list has the form "VKEY until SIZE ROOT [stolen]"."""
 
     def __init__(self, text: str) -> None:
         key, until, end = text.partition(" until ")
@@ -248,10 +257,11 @@ class VerifierKey(NoteKey):
 
 
 class RetiredKeys:
-    """Lets retired keys count for evidence about the past (LEDGER.md, section Key list).
+    """Allows retired keys to count in proofs about the past (LEDGER.md, section Key list).
 
-    `paths` gives the consistency proofs that may lead from a checkpoint to the end of a key. If a checkpoint is neither
-    proved nor disproved, the reason is added to `unproved`. Without that list, the checkpoint is refused.
+    `paths` returns the candidate consistency proofs from a checkpoint to a key's last valid tree. If a checkpoint can
+    be neither proved nor disproved, the reason is added to `unproved`. If `unproved` is None, such a checkpoint is
+    rejected.
     """
 
     def __init__(
@@ -261,7 +271,7 @@ class RetiredKeys:
 
     @staticmethod
     def with_proofs(texts: Iterable[str], unproved: list[str] | None = None) -> RetiredKeys:
-        """Takes the outputs of 'prove-consistency'."""
+        """Creates an instance that uses the given outputs of 'blockdb-cli prove-consistency'."""
         with reading():
             found = [parse_json(line) for text in texts for line in saved_lines(text)]
             require(all({"old_size", "new_size", "proof"} <= set(each) for each in found), "it is no consistency proof")
@@ -282,7 +292,7 @@ def check_origin(text: str) -> None:
 
 
 class Signers:
-    """Signers, each a list of verifier keys, and how many of them must have signed."""
+    """One ledger's trusted signers, each a list of public keys, and the number of signers that must have signed."""
 
     def __init__(self, signers: list[list[str]], threshold: int, holds: SignatureCheck = signature_holds) -> None:
         require(1 <= threshold <= len(signers), "the threshold is not 1 to the number of signers")
@@ -295,15 +305,15 @@ class Signers:
         ends = {key.end[:2] for key in every if key.end}
         require(len(dict(ends)) == len(ends), "the key list has two roots for one size")
         self.name = every[0].name
-        self.retired: RetiredKeys | None = None  # Without it, only current keys count.
+        self.retired: RetiredKeys | None = None  # If None, only current keys count.
 
     def count(self, keys: list[VerifierKey]) -> int:
-        """The number of signers that have one of these keys."""
+        """Returns the number of signers that own at least one of the given keys."""
         return sum(any(key in keys for key in own) for own in self.signers)
 
 
 class Keyring:
-    """The Signers of each ledger that the keys name. A signer may have keys of several ledgers."""
+    """The `Signers` of each ledger for which keys were given. A signer may have keys of several ledgers."""
 
     def __init__(self, signers: list[list[str]], threshold: int, holds: SignatureCheck = signature_holds) -> None:
         require(signers and all(signers), "a signer has no key")
@@ -316,7 +326,7 @@ class Keyring:
         return [key for ledger in self.ledgers.values() for keys in ledger.signers for key in keys]
 
     def for_the_past(self, retired: RetiredKeys) -> Keyring:
-        """The same keys, but a retired key counts up to its end."""
+        """Returns a copy of this keyring in which a retired key counts up to its last valid tree."""
         past = copy.copy(self)
         past.ledgers = {name: copy.copy(signers) for name, signers in self.ledgers.items()}
         for signers in past.ledgers.values():
@@ -330,6 +340,8 @@ class Keyring:
 
 
 class Checkpoint:
+    """A ledger's signed block count (`tree_size`) and Merkle `root`, parsed from `note`. `verify` checks signatures."""
+
     @reading()
     def __init__(self, note: Any) -> None:
         require(isinstance(note, str), "the checkpoint is missing, or is not a string")
@@ -379,7 +391,11 @@ class Checkpoint:
         return [line[2] for line in self.signatures if line[:2] == (name, key_id)]
 
     def verify(self, signers: Signers, with_ends: bool = True) -> None:
-        """Checks the signatures. Leave out the ends only for the beginning of a checkpoint that is verified."""
+        """Checks that enough signers have signed this checkpoint, and otherwise raises `Refused`.
+
+        `with_ends=False` counts retired keys like current ones. Use it only if this checkpoint is also proved to be a
+        prefix of a fully verified checkpoint.
+        """
         require(
             self.origin == signers.name, f"the checkpoint belongs to ledger {self.origin}, the keys to {signers.name}"
         )
@@ -400,7 +416,10 @@ class Checkpoint:
         self.verify_retired(signers, in_time, signers.retired)
 
     def verify_retired(self, signers: Signers, keys: list[VerifierKey], retired: RetiredKeys) -> None:
-        """One proof is enough. The smallest tree of the list is the beginning of the others."""
+        """Checks that this checkpoint is a prefix of the last valid trees of the retired keys that signed it.
+
+        One consistency proof suffices, because the smallest of those trees is a prefix of the others.
+        """
         end = min(key.end for key in keys if key.end)
         who = "retired key " + ", ".join(key.key_id for key in keys if key.end)
         paths = [[]] if end.size == self.tree_size else retired.paths(self, end)
@@ -420,7 +439,7 @@ class Checkpoint:
             retired.leave_open(f"{who} has signed a seal or a confirmation, and no proof can vouch for those")
 
     def too_few(self, signers: Signers, signed: list[VerifierKey], counted: list[VerifierKey]) -> str:
-        """Says which signatures do not count, and why."""
+        """Returns the error message for too few signers, which explains why some signatures do not count."""
         reason = f"{signers.count(counted)} signers have signed, {signers.threshold} are needed"
         for key in signed:
             if key.end and key not in counted:
@@ -440,17 +459,17 @@ cached_checkpoint = functools.lru_cache(maxsize=16)(Checkpoint)
 
 
 def parse_checkpoint(note: Any) -> Checkpoint:
-    """Many proofs have the same note, which is parsed once. This checks no signature."""
+    """Parses a checkpoint without checking its signatures. Results are cached, as many proofs share a checkpoint."""
     return cached_checkpoint(note) if isinstance(note, str) else Checkpoint(note)
 
 
-# ---- Witnesses and time stamps. They count in addition to the ledger's own signatures.
+# ---- Witnesses and timestamps, which are checked in addition to the ledger's own signatures
 
 SECONDS_MAX = 253402300799  # the end of the year 9999
 
 
 class Policy:
-    """A C2SP tlog-policy, or a plain list of the keys of witnesses that must all have cosigned."""
+    """A witness policy: a C2SP tlog-policy, or a plain list of the keys of witnesses that must all have cosigned."""
 
     def __init__(self, text: str, holds: SignatureCheck = signature_holds) -> None:
         self.holds = holds
@@ -500,7 +519,7 @@ class Policy:
             raise Refused("expected log, witness, group or one quorum, with their arguments")
 
     def verify(self, checkpoint: Checkpoint) -> list[tuple[str, int]]:
-        """Returns the witnesses that have cosigned, each with its Unix time."""
+        """Checks a checkpoint against this policy. Returns each cosigning witness's name and Unix time in seconds."""
         text, logged = checkpoint.text.encode(), not self.logs
         for key in self.logs:
             if key.unknown or key.name != checkpoint.origin:
@@ -539,7 +558,7 @@ class Policy:
 
 
 def ber_values(data: bytes, depth: int = 0) -> Iterator[tuple[int, bytes, bytes]]:
-    """The values of ASN.1 up to the end, or the mark of an end: the tag, the content and all bytes of each."""
+    """Yields each ASN.1 BER value's tag, content and whole encoding, stopping at an end-of-contents marker."""
     while data and data[:2] != b"\0\0":
         require(len(data) >= 2 and depth < 32, "the time stamp is not in BER")
         body = 2 + max(0, data[1] - 0x80)
@@ -554,17 +573,20 @@ def ber_values(data: bytes, depth: int = 0) -> Iterator[tuple[int, bytes, bytes]
 
 
 def ber_contents(data: bytes, *tags: int) -> list[bytes]:
-    """The contents of the first values, which must have these tags."""
+    """Returns the contents of the first BER values in `data`, which must have the given tags."""
     values = list(ber_values(data))[: len(tags)]
     require(tuple(tag for tag, _, _ in values) == tags, "the time stamp does not have the form of RFC 3161")
     return [content for _, content, _ in values]
 
 
 def signed_content(token: bytes, roots: str, *arguments: str) -> bytes:
-    """Has openssl check a token. Its command "ts" would refuse RSA-PSS and attribute certificates."""
+    """Verifies an RFC 3161 timestamp token with 'openssl cms', and returns the signed content.
+
+    'openssl ts' is not used, because it rejects RSA-PSS and attribute certificates.
+    """
     command = ["openssl", "cms", "-verify", "-binary", "-inform", "DER", "-certfile", roots, "-CAfile", roots]
     try:
-        # OpenSSL also trusts the system's certificates, unless it finds an empty directory in their place.
+        # OpenSSL would also trust the system's certificates, unless an empty directory replaces them.
         with tempfile.TemporaryDirectory() as empty:
             done = subprocess.run(
                 [*command, "-CApath", empty, *arguments],
@@ -582,7 +604,7 @@ def signed_content(token: bytes, roots: str, *arguments: str) -> bytes:
 
 
 def stamped_time(content: bytes, checkpoint: Checkpoint) -> int:
-    """The Unix time in a TSTInfo, which must be about this checkpoint."""
+    """Checks that an RFC 3161 TSTInfo is about the checkpoint, and returns its Unix time in seconds."""
     (info,) = ber_contents(content, 0x30)
     version, _, imprint, _, written = ber_contents(info, 0x02, 0x06, 0x30, 0x02, 0x18)
     require(version == b"\1", "the version of the time stamp is not 1")
@@ -595,7 +617,7 @@ def stamped_time(content: bytes, checkpoint: Checkpoint) -> int:
     for extensions in (content for tag, content, _ in ber_values(info) if tag == 0xA1):
         for _, extension, _ in ber_values(extensions):
             critical = any(tag == 0x01 and flag != b"\0" for tag, flag, _ in ber_values(extension))
-            # The statement that a stamp is a qualified one restricts nothing.
+            # Accept the extension that marks a qualified timestamp (qcStatements), because it imposes no restriction.
             known = ber_contents(extension, 0x06)[0].hex() == "2b06010505070103"
             require(known or not critical, "the time stamp has a critical extension that this program does not know")
     seconds = present(re.fullmatch(rb"(\d{14})(\.\d+)?Z", written), "the time stamp has no time")[1]
@@ -606,7 +628,10 @@ def stamped_time(content: bytes, checkpoint: Checkpoint) -> int:
 
 
 def verify_stamp(checkpoint: Checkpoint, roots: str) -> int:
-    """Has openssl check the time stamp, with the certificates as they were at its time. Returns that Unix time."""
+    """Verifies a checkpoint's trusted timestamp with openssl, and returns its Unix time in seconds.
+
+    The certificates must have been valid at that time, rather than now.
+    """
     if b"CERTIFICATE-----" not in read(os.path.abspath(roots)):
         raise Unreadable(f"{roots} has no certificate in PEM")
     responses = checkpoint.lines_of("rfc3161", "00000000")
@@ -621,7 +646,7 @@ def verify_stamp(checkpoint: Checkpoint, roots: str) -> int:
 
 
 def endorsements(checkpoint: Checkpoint, policy: Policy | None, roots: str | None) -> list[str]:
-    """Checks what is demanded, and describes it."""
+    """Checks a checkpoint's cosignatures and timestamp, where required, and returns output lines that describe them."""
     cosigned = policy.verify(checkpoint) if policy else []
     lines = [f"  witness:    {printable(name)}, at {moment(seconds * 10**6)}" for name, seconds in cosigned]
     return lines if roots is None else [*lines, f"  stamp:      {moment(verify_stamp(checkpoint, roots) * 10**6)}"]
@@ -656,7 +681,10 @@ def inclusion_holds(leaf: bytes, index: int, size: int, path: list[bytes], root:
 
 
 def range_root(leaves: list[bytes], first: int, size: int, path: list[bytes]) -> bytes:
-    """The root of a tree that has these leaves from index first on. The path has the other subtrees."""
+    """Computes the root of a Merkle tree of `size` leaves from the consecutive `leaves` that start at index `first`.
+
+    `path` has the hashes of the subtrees outside that range, from left to right.
+    """
     others = path[::-1]
 
     def root(begin: int, end: int) -> bytes:
@@ -687,7 +715,7 @@ def consistency_holds(old_size: int, new_size: int, old_root: bytes, new_root: b
     fn, sn = old_size - 1, new_size - 1
     while fn & 1:
         fn, sn = fn >> 1, sn >> 1
-    # If the old tree is perfect, the walk starts at its root.
+    # If the old tree's size is a power of two, the proof omits the old root, so start from that root.
     first = old_root if old_size & (old_size - 1) == 0 else nodes.pop(0)
     old_node = new_node = first
     for sibling in nodes:
@@ -707,6 +735,8 @@ def consistency_holds(old_size: int, new_size: int, old_root: bytes, new_root: b
 
 
 class Header:
+    """A block header, parsed from its 112 bytes (LEDGER.md, section Block)."""
+
     def __init__(self, raw: bytes) -> None:
         require(len(raw) == 112, "the header does not have 112 bytes")
         require(raw[:3] == b"BDB", "the header does not begin with BDB")
@@ -733,6 +763,8 @@ class Header:
 
 
 class Entry:
+    """An entry, parsed from its Merkle leaf data (LEDGER.md, section Entry). `kind` is 1 for a put, 2 for a delete."""
+
     def __init__(self, raw: bytes) -> None:
         require(len(raw) >= 56 and raw[0] == 1, "the entry's format is unknown: this verifier may be too old")
         self.kind, self.salt_length, flags = raw[1], raw[2], raw[3]
@@ -780,7 +812,7 @@ FIELDS = {"version", "table", "key", "value", "salt", "sequence", "height", "ent
 
 @reading()
 def parse_json(text: str) -> dict[str, Any]:
-    """Parses a JSON object strictly: no repeated names, no lone surrogates, numbers as 0|[1-9][0-9]*."""
+    """Parses a JSON object strictly. It rejects duplicate names, and all numbers other than 0|[1-9][0-9]*."""
 
     def unique(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
         names = [name for name, _ in pairs]
@@ -841,14 +873,18 @@ def check_value(entry: Entry, value: bytes | None, salt: bytes | None) -> None:
 def verify_receipt(
     text: str, signers: Signers, separate_value: bytes | None = None
 ) -> tuple[Entry, Header, bytes | None, Checkpoint]:
-    """Checks a receipt and returns what it proves. The steps are those of LEDGER.md, section Receipt."""
+    """Verifies a receipt, by the steps of LEDGER.md, section Receipt.
+
+    Returns the entry, its block's header, its value (None if not included) and the checkpoint. `separate_value` is a
+    value to compare with the entry.
+    """
     return verify_fields(parse_json(text), signers, separate_value)
 
 
 def verify_fields(
     fields: dict[str, Any], signers: Signers, separate_value: bytes | None = None
 ) -> tuple[Entry, Header, bytes | None, Checkpoint]:
-    """Like verify_receipt, for the result of parse_json."""
+    """Verifies a receipt that `parse_json` has parsed. Returns the entry, block header, value and checkpoint."""
     with reading():
         require(set(fields) == FIELDS, "fields are missing or unknown")
         require(
@@ -862,10 +898,10 @@ def verify_fields(
         entry_raw, header_raw = (canonical_base64(fields[name], name) for name in ("entry", "header"))
         entry_path, block_path = hashes(fields, "entry_path"), hashes(fields, "block_path")
 
-    # 1. The checkpoint.
+    # 1. Verify the checkpoint's signatures.
     checkpoint = parse_checkpoint(fields["checkpoint"])
     checkpoint.verify(signers)
-    # 2. The header.
+    # 2. Check the block header against the checkpoint and the receipt's fields.
     header = Header(header_raw)
     require(header.ledger_id == checkpoint.origin.rsplit("/", 1)[1], "the header belongs to another ledger")
     require(
@@ -875,12 +911,12 @@ def verify_fields(
         index < header.entry_count and header.first_sequence + index == sequence,
         "the sequence differs from the receipt's",
     )
-    # 3. The entry.
+    # 3. Check the entry against the header and the receipt's fields.
     entry = Entry(entry_raw)
     require(not (entry.joined and index == header.entry_count - 1), "a batch does not end with its block")
     require(header.height > 0 or entry.table.startswith("_"), "block 0 holds an entry of a user's table")
     require(entry.table == fields["table"] and entry.key == key, "table or key differ from those of the entry")
-    # 4. The value.
+    # 4. Check the value against the entry's digest.
     check_value(entry, value, salt)
     if separate_value is not None:
         require(entry.kind == 1, "a deletion has no value")
@@ -889,7 +925,7 @@ def verify_fields(
             raise Unreadable("--value cannot be compared: the value has a salt that the receipt withholds")
         value = separate_value
         check_value(entry, value, salt or b"")
-    # 5. and 6. The paths.
+    # 5. and 6. Check the inclusion proofs: the entry in its block, and the block in the checkpoint.
     require(
         inclusion_holds(entry.hash, index, header.entry_count, entry_path, header.entries_root),
         "entry_path does not lead to the entries_root of the block",
@@ -902,7 +938,7 @@ def verify_fields(
 
 
 class Placed(NamedTuple):
-    """An entry and its place in a ledger."""
+    """An entry together with its location in a ledger: its block's header and its sequence number."""
 
     header: Header
     sequence: int
@@ -910,7 +946,7 @@ class Placed(NamedTuple):
 
 
 class Receipt:
-    """A receipt that is checked with the keys of its own ledger."""
+    """A verified receipt. The constructor checks it with the keyring's keys for the receipt's ledger."""
 
     def __init__(self, text: str, keyring: Keyring, parsed: dict[str, Any] | None = None) -> None:
         self.text, self.fields = text, parsed or parse_json(text)
@@ -951,9 +987,10 @@ PLAIN_COMMIT = b'{"outcome":"committed"}'
 
 
 class Part:
-    """What a transaction has written in one ledger: steps 1 to 3.
+    """A transaction's entries in one ledger. The constructor verifies them (steps 1 to 3 of a bundle).
 
-    In the evidence of a write, a batch has a part that is in no bundle. Any entry may be its outcome.
+    The outcome is the entry that closes the part, normally the commit record. With `in_bundle=False`, the part comes
+    from the proof of a single write request, and any entry may be its outcome.
     """
 
     def __init__(self, fields: Any, keyring: Keyring, in_bundle: bool = True) -> None:
@@ -992,7 +1029,10 @@ class Part:
 
 
 def verify_bundle(text: str, keyring: Keyring) -> list[Part]:
-    """Checks a bundle and returns its parts. It writes the outcomes that they must have, and compares the bytes."""
+    """Verifies a transaction's bundle, and returns its parts.
+
+    It reconstructs the outcome records that the parts must have, and compares them byte for byte.
+    """
     fields = parse_json(text)
     with reading():
         require(list(fields) == ["bundle", "parts"], "fields are missing, unknown or out of order")
@@ -1022,7 +1062,10 @@ def verify_bundle(text: str, keyring: Keyring) -> list[Part]:
 
 
 def late_entries(parts: list[Part], cut: dict[str, int]) -> list[Placed]:
-    """What a transaction that is committed within a cut writes after it. The cut has the heights by ledger id."""
+    """Returns the entries that a transaction wrote after a cross-shard snapshot, although it committed within it.
+
+    `cut` gives the snapshot's block heights by ledger id.
+    """
     home = parts[0].header
     require(home.height <= cut.get(home.ledger_id, -1), "a transaction is not committed within the cut")
     placed = [each for part in parts for each in part.placed]
@@ -1051,12 +1094,13 @@ def escape(key: bytes) -> bytes:
 
 
 def label_of(key: bytes) -> bytes:
+    """Returns a key's label: the encoding by which state proofs sort keys. A long key is truncated and hashed."""
     ended = escape(key) + b"\0\0"
     return ended if len(ended) <= ESCAPED_MAX else ended[:ESCAPED_MAX] + hashlib.sha256(b"\x05" + key).digest()
 
 
 def leading_label(text: bytes) -> bytes:
-    """The whole label that a text begins with. It is empty if there is none."""
+    """Returns the whole label (an encoded key) with which the bytes begin, or empty bytes if there is none."""
     pair = text.find(b"\0\0", 0, ESCAPED_MAX)
     if pair >= 0:
         return text[: pair + 2]
@@ -1064,14 +1108,15 @@ def leading_label(text: bytes) -> bytes:
 
 
 def is_label_and(text: bytes, more: int) -> bool:
-    """Whether a text is a whole label and this many more bytes."""
+    """Returns whether the bytes consist of a whole label (an encoded key) and exactly `more` further bytes."""
     return 0 < len(leading_label(text)) == len(text) - more
 
 
 class Question:
-    """What the checker wants to know. The kind is key, history, prefix or range, and only a range has an end.
+    """The query that a state proof must answer. `kind` is key, history, prefix or range; only a range has an `end`.
 
-    at and at_least are numbers of blocks: none, or one for each shard. For one key, that of its shard is enough.
+    `at` is the exact block count of the state, and `at_least` its minimum. Each is either empty or has one number for
+    each shard. For a single key, the number for that key's shard is enough.
     """
 
     def __init__(
@@ -1107,7 +1152,10 @@ class Question:
 
 
 class Search:
-    """Repeats the search in the runs of one page. It alone decides which subtrees must be opened."""
+    """Replays a query's search through the runs (Merkle search trees) of one state proof page.
+
+    The verifier, not the proof, decides which subtrees must be opened, so a server cannot hide an entry.
+    """
 
     def __init__(self, low: bytes, high: bytes, at: int, history: bool) -> None:
         self.low, self.high, self.at, self.history = low, high, at.to_bytes(8, "big"), history
@@ -1154,7 +1202,7 @@ class Search:
 
 
 class Revision:
-    """An entry that the search has found: step 6."""
+    """An entry of a state proof, checked against the hash and position that the search found (step 6)."""
 
     def __init__(self, fields: Any, position: bytes, entry_hash: bytes, table: str) -> None:
         with reading():
@@ -1180,7 +1228,7 @@ class Revision:
 
 
 def late_revision(late: Placed, receipt: Receipt) -> Revision:
-    """A late entry with the value from its receipt."""
+    """Returns the revision of a late entry (see `late_entries`), with the value from the entry's receipt."""
     header, sequence, entry = late
     require(
         (receipt.header.hash, receipt.sequence) == (header.hash, sequence),
@@ -1192,7 +1240,7 @@ def late_revision(late: Placed, receipt: Receipt) -> Revision:
 
 
 class StatePage:
-    """A page that has the right form. check proves the rest."""
+    """One page of a state proof. The constructor checks only the syntax; `check` verifies the proof."""
 
     @reading()
     def __init__(self, text: str) -> None:
@@ -1210,14 +1258,14 @@ class StatePage:
         self.checkpoint = parse_checkpoint(self.receipt.get("checkpoint"))
 
     def check(self, question: Question, keyring: Keyring, previous: StatePage | None) -> None:
-        # 1. The root.
+        # 1. Verify the receipt of the table's state root.
         entry, _, value, _ = verify_receipt(json.dumps(self.receipt), keyring.of(self.checkpoint.note))
         is_root = (entry.table, entry.key) == ("_state", question.table.encode())
         stated = STATE_ROOT.fullmatch(value.decode("latin-1")) if is_root and value else None
         *numbers, root = present(stated, f"the receipt does not show a root of table '{question.table}'").groups()
         require(max(map(int, numbers)) <= NUMBER_MAX, "a number of the root is out of range")
         self.root_blocks, _entries, self.shard, self.shards = map(int, numbers)
-        # 2. and 3. Its confirmation, and the shard.
+        # 2. and 3. Check that the checkpoint confirms this root, and that the shard and block count fit the query.
         line = re.fullmatch(f"state {self.receipt['sequence']} {DECIMAL}\n", self.checkpoint.text.split("\n", 3)[3])
         confirmed = int(present(line, "the checkpoint does not confirm this root")[1])
         require(self.root_blocks <= confirmed <= self.checkpoint.tree_size, "the confirmed blocks are out of range")
@@ -1233,14 +1281,14 @@ class StatePage:
             f"the proof is too old: it shows the state after {min(self.at, confirmed)} blocks, "
             f"and the question needs {max(self.at, least)}",
         )
-        # 4. The range of this page.
+        # 4. Determine the range of positions that this page covers.
         history = question.kind == "history"
         low = present(previous.next, "a page follows the last one of its ledger") if previous else question.low
         require(
             self.next is None or (low < self.next < question.high and is_label_and(self.next, 16 if history else 0)),
             "no page of this question can end at its 'next'",
         )
-        # 5. and 6. The search, and what it finds.
+        # 5. and 6. Replay the search against the root, and check the entries that it finds.
         search = Search(low, self.next or question.high, self.at, history)
         require(
             hashlib.sha256(b"\x04" + b"".join(map(search.run, self.runs))).hexdigest() == root,
@@ -1257,14 +1305,14 @@ class StatePage:
 
 
 class StateAnswer:
-    """Checks the pages of one answer. Nothing is proved to be complete before finish has returned."""
+    """Verifies the pages of one query's state proof. Completeness is proved only once `finish` has returned."""
 
     def __init__(self, question: Question, keyring: Keyring) -> None:
         self.question, self.keyring = question, keyring
         self.last: dict[str, StatePage] = {}  # by origin
 
     def add(self, page: StatePage) -> list[Revision]:
-        """Checks the next page of a ledger. Its revisions include deletes and expired ones."""
+        """Verifies a ledger's next page, and returns its revisions, including deletions and expired entries."""
         origin = page.checkpoint.origin
         page.check(self.question, self.keyring, self.last.get(origin))
         for other_origin, other in self.last.items():
@@ -1289,14 +1337,18 @@ class StateAnswer:
         return ends
 
     def late(self, lines: Iterator[str]) -> list[Revision]:
-        """Checks what follows the pages in a file: bundles, each with the receipts of the entries that it adds."""
+        """Verifies the lines after the pages in a proof file, and returns the late revisions that they add.
+
+        The lines are bundles, each followed by the receipts of its entries that were written after the snapshot.
+        """
         ends, revisions = self.finish(), []
         read = {end.checkpoint.origin[-32:]: end.at - 1 for end in ends}
         for bundle in lines:
             parts = verify_bundle(bundle, self.keyring)
             home, cut, shards = parts[0], dict(read), ends[0].shards
             if home.header.ledger_id not in cut:
-                # Only its keys tell which shard the home is.
+                # The ledger that decided the transaction has no page in this proof, so derive its shard number from its
+                # keys.
                 keys = [entry for entry in home.entries if not entry.table.startswith("_")]
                 require(
                     keys and len(self.question.at) == shards,
@@ -1311,7 +1363,7 @@ class StateAnswer:
 
 
 def with_late(revisions: Iterable[Revision], late: list[Revision], question: Question) -> Iterator[Revision]:
-    """Merges late revisions into those of the pages, which are in order. Only a history keeps what they replace."""
+    """Merges late revisions into the pages' sorted revisions. Except in a history, only each key's newest is kept."""
     merged = heapq.merge(revisions, sorted(late, key=position_of), key=position_of)
     for _, same in itertools.groupby(merged, position_of if question.kind == "history" else label_in):
         yield list(same)[-1]
@@ -1325,28 +1377,32 @@ def label_in(revision: Revision) -> bytes:
     return revision.position[:-16]
 
 
-# ---- Files as mail, editors and shells save them (docs/internals/proof-files.md).
-# Everything is checked after these repairs.
+# ---- Repair of files that mail programs, editors and shells have altered (docs/internals/proof-files.md). All
+# verification happens after these repairs.
 
-# What a code page or a typist leaves of the em dash that begins a signature line. The dash is not signed.
+# Matches the em dash that begins a signature line, even if retyped or garbled by a code page. The dash is not signed.
 DASH = r"(?:(?:[-?]|[^ -~\n]){1,9} |[^ -~\n]{1,9})"
-# The name in the line of a ledger, of a time stamp or of a witness. What follows it shows where it ends.
+# Matches the key name in the signature line of a ledger, a timestamp or a witness. The form of the signature that
+# follows determines where the name ends.
 NAME = (
     r"([!-~]{1,999}?/[0-9a-f]{32}(?=[ \xa0]*[A-Za-z0-9+/]{91}=)|rfc3161(?=[ \xa0]*AAAAA)"
     r"|[!-\[\]-~]{1,200}?(?=[ \xa0]*[A-Za-z0-9+/]{102}==))"
 )
-# The start of a signature line, in a note or in a JSON string. Wrapping may have taken its spaces.
+# Matches the start of a signature line, in a note or in a JSON string. Line wrapping may have removed its spaces.
 SIGNATURE = re.compile(r"(\n|(?<!\\)\\n)" + DASH + " *" + NAME + r"[ \xa0]*")
 
 
 def saved_text(raw: bytes) -> str:
-    """A proof begins with ASCII, so UTF-16 needs no mark. Bytes of a code page become U+FFFD."""
+    """Decodes a file as UTF-8 or UTF-16. Invalid bytes, such as those of a code page, become U+FFFD.
+
+    A proof begins with an ASCII character, so UTF-16 is detected even without a byte order mark.
+    """
     big, little = raw[:1] in (b"\0", b"\xfe"), raw[:1] == b"\xff" or raw[1:2] == b"\0"
     return raw.decode("utf-16-be" if big else "utf-16-le" if little else "utf-8", "replace")
 
 
 def bare_lines(text: str) -> list[str]:
-    """The lines without the spaces and the quote marks of a mail around them."""
+    """Splits text into lines, and strips surrounding spaces, and the '>' marks of a quoted email."""
     lines = [line.strip() for line in re.split(r"\r*\n|\r", text.lstrip("\ufeff"))]
     return [line.lstrip("> \t\xa0") for line in lines] if all(line[:1] in ">" for line in lines) else lines
 
@@ -1375,10 +1431,13 @@ def saved_json(text: str) -> str:
 
 
 def with_table_of_entry(text: str) -> str:
-    """The name of the table is the only other text that code pages and wrapping harm. The entry has it too."""
+    """Restores a receipt's garbled `table` field from the copy of the name within its base64 `entry`.
+
+    Apart from signature lines, the table's name is the only text that code pages and line wrapping can corrupt.
+    """
     table, entry = re.search(r'"table" *: *"([^"\\]{1,999})"', text), re.search(r'"entry" *: *"([^"]+)"', text)
     if table and entry:
-        with contextlib.suppress(Refused):  # the check reports it
+        with contextlib.suppress(Refused):  # verification reports an invalid entry later
             name = Entry(canonical_base64(entry[1], "entry")).table
             if re.sub(r"[^!-~]|\?", "", name) == re.sub(r"[^!-~]|\?", "", table[1]):
                 return text[: table.start(1)] + name + text[table.end(1) :]
@@ -1386,7 +1445,7 @@ def with_table_of_entry(text: str) -> str:
 
 
 def saved_lines(text: str) -> Iterator[str]:
-    """The pages, bundles and receipts of a proof of state. Each ends where its object does, so it may be wrapped."""
+    """Yields the JSON objects of a proof file, such as pages, bundles and receipts. Each may span several lines."""
     text, begin = saved_json(text), 0
     while begin == 0 or begin < len(text):
         try:
@@ -1404,7 +1463,7 @@ def keys_in(text: str) -> list[str]:
 
 
 def listed_signers(texts: list[str]) -> list[list[str]] | None:
-    """The signers of a key list, with the end after each retired key. None if the texts have plain keys."""
+    """Parses a key list into each signer's keys, with their "until" suffixes. None if the texts are plain keys."""
     if all(keys_in(text)[:3] != ["blockdb", "key", "list"] for text in texts):
         return None
     require(len(texts) == 1, "a key list names all signers, so give no other key beside it")
@@ -1425,7 +1484,10 @@ def listed_signers(texts: list[str]) -> list[list[str]] | None:
 
 
 def signers_in(options: list[str], threshold: int) -> list[list[str]]:
-    """The keys of each signer. One signer cannot reach a threshold above 1, so then a single text lists several."""
+    """Returns the public keys of each signer from the --key options.
+
+    One signer cannot meet a threshold above 1, so in that case a single option is taken to list several signers.
+    """
     texts = [
         read_text(option) if not re.search(r"\+[0-9a-f]{8}\+", option) and os.path.isfile(option) else option
         for option in options
@@ -1447,7 +1509,7 @@ def signers_in(options: list[str], threshold: int) -> list[list[str]]:
 
 # ---- Command line
 
-# Of a longer value only the beginning is shown.
+# The limits up to which a value is printed. Longer values are truncated.
 SHOWN_CHARACTERS, SHOWN_BINARY_BYTES = 1000, 32
 
 
@@ -1467,7 +1529,7 @@ def moment(micros: int) -> str:
 
 
 def show(raw: bytes) -> str:
-    """Shows bytes as text if they are printable, otherwise as hex."""
+    """Formats bytes as a quoted string if they are printable UTF-8, and otherwise as hex."""
     try:
         text = raw.decode("utf-8")
     except UnicodeDecodeError:
@@ -1476,7 +1538,7 @@ def show(raw: bytes) -> str:
 
 
 def show_value(value: bytes | None) -> str:
-    """A verified value on one line. repr escapes everything that a terminal would obey."""
+    """Formats a verified value on one line. repr escapes all characters that could control a terminal."""
     if value is None:
         return "not verified"
     try:
@@ -1496,7 +1558,7 @@ def show_entry(entry: Entry) -> str:
 
 
 def print_verdict(valid: str, claim: str, unproved: list[str]) -> None:
-    """The first lines for a file that has passed its checks."""
+    """Prints the verdict on a file that has passed its checks, and any doubts that retired keys leave."""
     print(("open. A retired key says: " if unproved else valid) + claim)
     for reason in unproved:
         print(f"  not proved: that it was signed before the key ended. The {reason}")

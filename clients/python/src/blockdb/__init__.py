@@ -1,4 +1,4 @@
-"""A client of BlockDB that checks the proof of what it reads and writes. Begin with `Client`."""
+"""A BlockDB client that can verify cryptographic proofs of what it reads and writes. Start with `Client`."""
 
 from ._activity import ActivityEntry
 from ._author import Author

@@ -1,4 +1,4 @@
-"""Who did what, as the server says."""
+"""The entries of the audit trail that `Client.activity` lists. They are not verified."""
 
 from dataclasses import dataclass
 from datetime import datetime
@@ -11,19 +11,19 @@ from ._wire import Fields
 
 @dataclass(frozen=True, kw_only=True)
 class ActivityEntry(RecordChange):
-    """What one entry of the ledger has done. It has one event."""
+    """One ledger entry in the audit trail: a `RecordChange` with exactly one event."""
 
     table: str
     ledger_id: str
     sequence: int
     timestamp: datetime
     author: str | None
-    """`Author.parse` finds the end user in it."""
+    """The id of the principal who wrote the entry, optionally with an end user. `Author.parse` splits it."""
     author_name: str | None
     reason: str | None
-    """That of an erasure, for auditors and admins."""
+    """The reason given for an erasure. Only auditors and admins receive it."""
     description: str | None
-    """A sentence about a change of rights, rules or keys. None for a record."""
+    """A sentence that describes a change of permissions, table settings or signing keys. None for a record's change."""
 
 
 def read_activity(page: Fields) -> list[ActivityEntry]:

@@ -1,4 +1,7 @@
-"""Checks the arguments of calls against their annotations. A write cannot be taken back, so nothing is guessed."""
+"""Checks arguments against their type annotations at run time.
+
+A write cannot be undone, so an argument of the wrong type is rejected rather than converted.
+"""
 
 import inspect
 from collections.abc import Callable
@@ -10,14 +13,17 @@ Checked = TypeVar("Checked", bound=Callable[..., Any])
 
 
 def checked(target: Checked) -> Checked:
-    """Lets a function refuse an argument of another type. In a class, the constructor and all public methods do."""
+    """Decorates a function so that it raises a TypeError for an argument that does not match its annotation.
+
+    On a class, it decorates the constructor and all public methods.
+    """
     if isinstance(target, type):
         for name, method in list(vars(target).items()):
             if inspect.isfunction(method) and (name == "__init__" or not name.startswith("_")):
                 setattr(target, name, checked(method))
         return target
     names = list(inspect.signature(target).parameters)
-    hints = cache(lambda: get_type_hints(target))  # At the first call, when all names are defined.
+    hints = cache(lambda: get_type_hints(target))  # Resolved lazily, once all names are defined.
 
     @wraps(target)
     def check(*arguments: Any, **options: Any) -> Any:
@@ -31,7 +37,7 @@ def checked(target: Checked) -> Checked:
 
 
 def _fits(value: object, hint: Any) -> bool:
-    """It does not look into containers, because an iterator can be read only once."""
+    """Returns whether a value matches a type hint. Elements are not checked, as that would consume an iterator."""
     origin = get_origin(hint) or hint
     if origin in (Union, UnionType):
         return any(_fits(value, each) for each in get_args(hint))

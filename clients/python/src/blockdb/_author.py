@@ -1,4 +1,4 @@
-"""The end user in the author of an entry (docs/internals/LEDGER.md, section End users)."""
+"""Parses and matches an entry's author, which may name an end user (docs/internals/LEDGER.md, section End users)."""
 
 import hashlib
 import re
@@ -16,7 +16,7 @@ _END_USER_BYTES_MAX = 128
 
 
 def _end_user_of(login: str) -> str:
-    """The end user that stands for a login name."""
+    """Returns the substitute that the ledger records for a login name: escaped, and shortened if over 128 bytes."""
     escaped = _ESCAPED.sub(lambda found: quote(found[0], safe=""), login)
     whole = re.sub(r"[\ud800-\udfff]", lambda lone: f"%FE{ord(lone[0]):X}", escaped).encode()
     if len(whole) <= _END_USER_BYTES_MAX:
@@ -26,23 +26,27 @@ def _end_user_of(login: str) -> str:
 
 @dataclass(frozen=True)
 class Author:
-    """Who wrote an entry, and on whose behalf. The ledger proves that the principal has named this user."""
+    """The principal who wrote an entry, and the end user on whose behalf it acted.
+
+    The ledger proves that the principal named this end user, not that the end user acted.
+    """
 
     principal: str = ""
-    """An id or empty if there is an end user, and otherwise the whole author."""
+    """With an end user, the principal's id, which may be empty. Without an end user, the whole author string."""
     on_behalf_of: str | None = None
     reference: str | None = None
 
     @staticmethod
     def parse(author: str | None) -> "Author":
-        """Reads the `author` of an entry or an event."""
+        """Parses the `author` string of an entry or a change event."""
         parts = _WITH_END_USER.fullmatch(author or "")
         return Author(parts[1], parts[2], parts[3]) if parts else Author(author or "")
 
     def matches(self, wanted: str) -> bool:
-        """Whether `Client.diff` finds it with this `author`. An id never finds an end user.
+        """Returns whether the `author` filter of `Client.diff`, set to `wanted`, matches this author.
 
-        A reference is also found with a mark of the command `follow` at its end, and a substitute by the real name.
+        A principal's id never matches an end user. A reference also matches if the PostgreSQL connector (`follow`) has
+        appended a mark to it. An end user that was recorded in escaped form also matches the original login name.
         """
         names = (wanted.removeprefix(start) for start in ("", "/", f"{self.principal}/"))
         if self.on_behalf_of and "%" in self.on_behalf_of and self.on_behalf_of in map(_end_user_of, names):
@@ -57,13 +61,19 @@ class Author:
 
 
 def may_be_named(author: Author, wanted: str) -> bool:
-    """Whether a search misses an author whose principal it may name. Only an unsigned answer could rule that out."""
+    """Returns whether the filter `wanted` does not match the author, but could be the name of the author's principal.
+
+    Entries store only principal ids, so only an unverified response from the server could rule that out.
+    """
     name = wanted.partition("/")[0]
     return bool(name and not _ID.fullmatch(name) and _ID.fullmatch(author.principal)) and not author.matches(wanted)
 
 
 def is_left_out(author: Author, wanted: str) -> bool:
-    """Whether a search misses an author of several users or references, which may include the wanted ones."""
+    """Returns whether the filter `wanted` does not match the author, although the entry may be by the wanted user.
+
+    That can happen if the author stands for several end users or references.
+    """
     asked, reference = Author.parse(wanted), author.reference or ""
     several = author.on_behalf_of == "several users" or reference.startswith("overrules another user")
     if author.matches(wanted) or not (several or "| also " in reference):
@@ -71,7 +81,7 @@ def is_left_out(author: Author, wanted: str) -> bool:
     if asked.on_behalf_of is None:
         return several and not _ID.fullmatch(wanted)
     if several and "#" in (asked.reference or ""):
-        return True  # It may be one login name, such as /eve#EXT#@corp.example.
+        return True  # The filter may be a single login name, such as /eve#EXT#@corp.example.
     may_have_reference = "| also others" in reference or f"| also {asked.reference} | " in f"| also {reference} | "
     return (
         (several or asked.on_behalf_of == author.on_behalf_of)

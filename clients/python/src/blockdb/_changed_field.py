@@ -1,4 +1,4 @@
-"""The filter `changed_field` of a verified diff. It decides as the server does."""
+"""Evaluates the `changed_field` filter of a verified diff in the client, by the same rules as the server."""
 
 import re
 
@@ -16,7 +16,10 @@ class ChangedField:
         self._path = [name[1:-1].replace(name[0] * 2, name[0]) if name[0] in "'\"" else name for name in names]
 
     def differs(self, old: Entry, new: Entry | None) -> bool:
-        """Whether a step has changed or removed the field. One that cannot be compared counts, so nothing is hidden."""
+        """Returns whether the field was changed or removed between two revisions. `new` is None if the record is gone.
+
+        Values that cannot be compared count as different, so that no change is hidden.
+        """
         try:
             return self._values(old) != (self._values(new) if new else [])
         except (ValueError, RecursionError):
@@ -25,13 +28,14 @@ class ChangedField:
     def _values(self, entry: Entry) -> list[object]:
         if entry.value is None or len(entry.value) > VALUE_BYTES_MAX:
             raise ValueError("the value is erased, withheld or too large")
-        # An array, or a text behind a byte order mark, may have the field. The parser refuses both.
+        # An array, or a value after a byte order mark, may contain the field. The parser raises for both, so they count
+        # as changed.
         has_fields = entry.value.lstrip(b" \t\r\n").startswith((b"{", b"[", b"\xef"))
         return _at(parse_small_object(entry.value), self._path) if has_fields else []
 
 
 def _at(value: object, path: list[str]) -> list[object]:
-    """What a path leads to. It enters the arrays on its way."""
+    """Returns all values at a path of field names, descending into every element of the arrays on the way."""
     if not path:
         return [value]
     if isinstance(value, list):

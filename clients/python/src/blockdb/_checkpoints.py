@@ -1,4 +1,4 @@
-"""Remembers the newest trusted checkpoint of each ledger. The ledger None is the only one, or shard 0."""
+"""Stores the latest trusted checkpoint of each ledger. The ledger id None means the only ledger, or shard 0."""
 
 import os
 import sys
@@ -12,7 +12,7 @@ if sys.platform == "win32":
 else:
     import fcntl
 
-# A file lock belongs to the whole process, so threads need a lock of their own.
+# A file lock is held by the whole process, so this lock provides mutual exclusion between threads.
 _WITHIN_THIS_PROCESS = threading.Lock()
 
 
@@ -29,7 +29,7 @@ class MemoryStore:
         return self._checkpoints.get(ledger)
 
     def replace(self, ledger: str | None, expected: Checkpoint | None, new: Checkpoint) -> bool:
-        """Returns False if somebody else has replaced the expected checkpoint in the meantime."""
+        """Stores `new` if the stored checkpoint still equals `expected` (compare-and-set). Returns whether it did."""
         with self._lock:
             if not _same(self.load(ledger), expected):
                 return False
@@ -38,7 +38,7 @@ class MemoryStore:
 
 
 class FileStore:
-    """Has the same files and locks as the Java client, so processes of both languages can share them."""
+    """Stores checkpoints in files. The format and locking are those of the Java client, so both can share the files."""
 
     def __init__(self, path: str | os.PathLike[str]) -> None:
         self._path = Path(path).absolute()
@@ -59,7 +59,10 @@ class FileStore:
             ) from None
 
     def replace(self, ledger: str | None, expected: Checkpoint | None, new: Checkpoint) -> bool:
-        """Like `MemoryStore.replace`. A crash leaves the old checkpoint or the new one."""
+        """Stores `new` if the stored checkpoint still equals `expected` (compare-and-set). Returns whether it did.
+
+        The file is replaced atomically, so a crash leaves either the old or the new checkpoint.
+        """
         file = self._file(ledger)
         with _WITHIN_THIS_PROCESS, open(f"{file}.lock", "wb") as lock:
             if sys.platform == "win32":

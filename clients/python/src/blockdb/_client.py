@@ -1,4 +1,4 @@
-"""The client."""
+"""`Client`, the entry point for reading, writing and verifying data over HTTP."""
 
 import os
 import ssl
@@ -50,32 +50,36 @@ T = TypeVar("T")
 
 @checked
 class Client(Administration):
-    """A client of one server, or of several members of one cluster. Any number of threads can share it.
+    """A client of one BlockDB server, or of several members of one cluster. Thread-safe.
 
-    With `keys`, every read checks the receipt of each entry that it returns, unless you pass `verify=False`. A write
-    is verified if you pass `verify=True`. Without keys nothing is verified, and `verify=True` raises a ValueError.
-    A `Verdict` that you pass as `verdict` also demands verification, and then says what is not proved.
+    With `keys`, every read verifies the receipt (inclusion proof) of each entry that it returns, unless you pass
+    `verify=False`. A write is verified only if you pass `verify=True`. Without `keys`, nothing is verified, and
+    `verify=True` raises a ValueError. Passing a `Verdict` as `verdict` also requests verification, and the call records
+    in it what remains unproved.
 
-    With `proved=True`, `get`, `history` and `scan` also prove that nothing is missing. They need a proved table, and
-    their answers have the client's own writes. A read that cannot be proved raises, unless you pass `verify=False`.
+    With `proved=True`, `get`, `history` and `scan` also check a state proof, which shows that the result is complete
+    and current. The table must have state proofs enabled. Results include the client's own earlier writes. A read for
+    which no state proof exists raises an exception, unless you pass `verify=False`.
 
     Args:
-        urls: The addresses, such as `http://localhost:8080`. When one fails, the client turns to the next.
-        keys: The ledger's public keys, from its owner: the text of `blockdb-cli key` or `key list`, or the `Path` of a
-            file with it. Each paragraph is one signer. In a list of texts or paths, each item is one signer.
-        threshold: How many signers must have signed a checkpoint.
-        checkpoint_file: Keeps the newest trusted checkpoint across restarts. Otherwise it is kept in memory.
-        proved: Demands a proof of state for every read.
-        fast_get: With `proved`, a `get` does not wait for the table's next root. The client proves the same, but
-            `Entry.receipt` may be a receipt, or a page about an earlier state.
-        token: An API token, or a function that returns the current one before each attempt.
-        auth: The name and the password of a principal.
-        tls: The trusted authorities and the client's own certificate. The default trusts those of the system.
-        timeout: The seconds that one attempt may take, from sending to the end of the answer.
-        connect_timeout: The seconds that opening a connection may take.
-        retry_for: For how many seconds after the start of a request another attempt may start.
-        on_warning: Gets a sentence whenever a historical read may lack something: records that have expired since, or
-            changes in a break. What it raises is only logged. By default, the logger `blockdb` gets each sentence once.
+        urls: The servers' URLs, such as `http://localhost:8080`. If a server fails, the client tries the next.
+        keys: The ledger's public keys, obtained from its owner: the output of `blockdb-cli key` or `key list`, or the
+            `Path` of a file with that output. Each paragraph holds the keys of one signer (server). In a list of
+            strings or paths, each item holds the keys of one signer.
+        threshold: The number of signers that must have signed a checkpoint.
+        checkpoint_file: A file that keeps the latest trusted checkpoint across restarts. Default: it is kept in memory.
+        proved: Requires a state proof for every read.
+        fast_get: With `proved`, lets `get` return without waiting for the table's next state root. The guarantees are
+            the same, but `Entry.receipt` may then be a plain receipt, or a state proof of an earlier state.
+        token: An API token, or a function that returns the current token and is called before each attempt.
+        auth: The name and password of a principal.
+        tls: The trusted certificate authorities and the client certificate. Default: the system's authorities.
+        timeout: The time limit of one attempt in seconds, from sending the request to the end of the response.
+        connect_timeout: The time limit for opening a connection, in seconds.
+        retry_for: The time after the start of a request during which retries may begin, in seconds.
+        on_warning: Called with a message whenever a historical read may be incomplete, because records have expired
+            since or because of a recording gap. Exceptions that it raises are only logged. By default, each distinct
+            message is logged once to the logger `blockdb`.
     """
 
     def __init__(
@@ -130,7 +134,7 @@ class Client(Administration):
         self.close()
 
     def close(self) -> None:
-        """Ends running calls and watches, and closes the connections. Later calls raise a RuntimeError."""
+        """Aborts running calls and watches, and closes all connections. Later calls raise a RuntimeError."""
         self._transport.close()
 
     # ---- Writing
@@ -150,16 +154,18 @@ class Client(Administration):
         verify: bool = False,
         verdict: Verdict | None = None,
     ) -> Commit:
-        """Puts a key, and returns when that is durable. A mapping is written as JSON, with every digit.
+        """Writes a value, and returns once the write is durable. A mapping is written as JSON, without rounding.
 
         Args:
-            ttl: In a versioned table, the revision expires after this time.
-            if_sequence: Writes only if this is the key's newest revision, and raises a `ConflictError` otherwise.
-            if_absent: Writes only if the key is absent, and raises a `ConflictError` otherwise.
-            request_id: The server does a write with the same id only once in 24 hours. The client makes its own ids.
-            on_behalf_of: The end user, whom the ledger records beside the caller. It can never be erased.
-            reference: With `on_behalf_of`: a short text, such as the number of a ticket. It can never be erased.
-            verify: Proves that the ledger has the write as it was sent, or raises an `OutcomeUnknownError`.
+            ttl: In a versioned table, the time after which the revision expires.
+            if_sequence: Writes only if the key's newest revision has this sequence number. Otherwise the call raises a
+                `ConflictError`.
+            if_absent: Writes only if the key is absent. Otherwise the call raises a `ConflictError`.
+            request_id: An idempotency key: within 24 hours, the server applies writes with the same id only once. By
+                default, the client generates an id where its own retries need one.
+            on_behalf_of: The end user, whom the ledger records together with the caller. It can never be erased.
+            reference: A short string, such as a ticket number. It requires `on_behalf_of`, and can never be erased.
+            verify: Verifies that the ledger contains the write as sent, and otherwise raises an `OutcomeUnknownError`.
         """
         put = Put(key, value, table=table, ttl=ttl, if_sequence=if_sequence, if_absent=if_absent)
         return self.batch(
@@ -178,7 +184,7 @@ class Client(Administration):
         verify: bool = False,
         verdict: Verdict | None = None,
     ) -> Commit:
-        """Deletes a key of a versioned table. Its history stays. The arguments are those of `put`."""
+        """Deletes a key from a versioned table, keeping its history. The arguments are those of `put`."""
         delete = Delete(key, table=table, if_sequence=if_sequence)
         return self.batch(
             [delete],
@@ -199,7 +205,7 @@ class Client(Administration):
         verify: bool = False,
         verdict: Verdict | None = None,
     ) -> Commit:
-        """Writes all operations or none. All their conditions must hold."""
+        """Applies all operations atomically. If the condition of any operation fails, nothing is written."""
         author = Author("", on_behalf_of, reference)
         return self._writer.write(list(operations), request_id, author, self._write_prover(verify, verdict))
 
@@ -212,9 +218,10 @@ class Client(Administration):
         verify: bool = False,
         verdict: Verdict | None = None,
     ) -> Transaction:
-        """Begins a transaction. With `read_only` it reads any amount at one moment, and meets no conflict.
+        """Begins a transaction. Use it in a `with` block, or call its `commit` or `rollback`.
 
-        With `verify` its commit proves that the ledger has its writes as they were sent.
+        A `read_only` transaction can read any amount of data from one snapshot, and never conflicts. With `verify`, the
+        commit verifies that the ledger contains the transaction's writes as they were sent.
         """
         prover = self._write_prover(verify, verdict)
         return Transaction(
@@ -236,10 +243,11 @@ class Client(Administration):
         verify: bool = False,
         verdict: Verdict | None = None,
     ) -> T:
-        """Runs a function in a transaction, commits it, and returns the function's result.
+        """Runs a function in a transaction, commits the transaction, and returns the function's result.
 
-        After a conflict or a lost connection the function runs again, for as long as `retry_for` allows.
-        It must not be `async`, because this client blocks: call `transact` through `asyncio.to_thread`.
+        After a conflict or a lost connection, the function runs again in a new transaction, for as long as `retry_for`
+        allows. The function must not be `async`, because this client blocks. From asyncio, call `transact` through
+        `asyncio.to_thread`.
         """
         begin = partial(
             self.transaction, on_behalf_of=on_behalf_of, reference=reference, verify=verify, verdict=verdict
@@ -259,11 +267,13 @@ class Client(Administration):
         verify: bool | None = None,
         verdict: Verdict | None = None,
     ) -> Entry | None:
-        """The value of a key, now or `at` an earlier moment. Returns None if the key is absent.
+        """Returns a key's current entry, or its entry at the point in time `at`. Returns None if the key is absent.
 
-        With `since_expired`, this and the other reads also show what has expired since that moment.
-        Only a client with `proved=True` proves absence, and that the revision is the newest one.
-        With `max_age`, its answer may miss the writes of that long, also its own. Then it seldom waits for a new root.
+        By default, this and the other reads omit records that have expired since `at`. `since_expired` includes them.
+
+        Only a client with `proved=True` proves that a key is absent, or that the revision is the newest. For such a
+        client, `max_age` allows a result that misses the writes of that period, including the client's own. The call
+        then rarely has to wait for a new state root.
         """
         if max_age is not None and (at is not None or max_age < timedelta(0)):
             raise ValueError(f"max_age must not be negative, and excludes at: found {max_age=} and {at=}")
@@ -295,9 +305,10 @@ class Client(Administration):
         verify: bool | None = None,
         verdict: Verdict | None = None,
     ) -> Listing[Entry]:
-        """The entries with a prefix, or from `start` to before `stop`, at one moment and in the order of their keys.
+        """Lists the entries with a key prefix, or from `start` (inclusive) to `stop` (exclusive), in key order.
 
-        Only a client with `proved=True` proves that the list is complete, once the iterator has ended.
+        All entries come from one snapshot. Only a client with `proved=True` proves that the list is complete, and that
+        proof holds only once the iterator is exhausted.
         """
         wanted, asked, prover = (
             Range.of(table, prefix, start, stop),
@@ -331,10 +342,11 @@ class Client(Administration):
         verify: bool | None = None,
         verdict: Verdict | None = None,
     ) -> Listing[Entry]:
-        """The entries whose JSON values fit conditions such as `total >= 1000`. Use `quote` for input from users.
+        """Lists the entries whose JSON values satisfy conditions such as `total >= 1000`.
 
-        It is not proved that the list is complete or in order, or that its entries fit the conditions.
-        `on_gaps` learns of the entries in which a field was missing or of another type.
+        Use `quote` for strings that come from users. Verification does not prove that the list is complete or in order,
+        or that its entries satisfy the conditions. `on_gaps` is called with the numbers of entries in which a field was
+        missing or had another type.
         """
         asked, prover = Asked.of(at, since_expired), self._prover(verify, verdict)
         query: dict[str, object] = {"where": where, "order": order, "scan_limit": scan_limit, "limit": page_size}
@@ -363,9 +375,10 @@ class Client(Administration):
         page_size: int | None = None,
         verify: bool | None = None,
     ) -> Iterator[Group]:
-        """Exact sums, least and greatest values of the entries that `find` would give, such as `sum="total, tax"`.
+        """Aggregates the entries that `find` would list, with exact sums, minima and maxima.
 
-        `group_by="date:month"` gives a row for each month. Nothing is proved, so with keys it needs `verify=False`.
+        For example, `sum="total, tax"` sums two fields, and `group_by="date:month"` gives a row for each month. No
+        proof covers the result, so a client with `keys` must pass `verify=False`.
         """
         self._check_may_believe("a sum or a group", verify)
         totals = {"group_by": group_by, "sum": sum, "min": min, "max": max}
@@ -389,7 +402,10 @@ class Client(Administration):
         on_gaps: OnGaps | None = None,
         verify: bool | None = None,
     ) -> int:
-        """How many entries `find` or `scan` would give. Nothing is proved, so with keys it needs `verify=False`."""
+        """Returns the number of entries that `find` or `scan` would list.
+
+        No proof covers the result, so a client with `keys` must pass `verify=False`.
+        """
         self._check_may_believe("a count", verify)
         wanted = Range.of(table, prefix, start, stop)
         query = wanted.parameters() | {"count": True}
@@ -414,10 +430,11 @@ class Client(Administration):
         verify: bool | None = None,
         verdict: Verdict | None = None,
     ) -> Listing[Entry]:
-        """All revisions of a key, also deletions. The oldest comes first, or with `reverse` the newest.
+        """Lists all revisions of a key, including deletions: oldest first, or newest first with `reverse`.
 
-        Only a client with `proved=True` proves that the list is complete, once the iterator has ended. To reverse the
-        list, that client holds all of it in memory. Only a verified history takes `at`.
+        Only a client with `proved=True` proves that the list is complete, and that proof holds only once the iterator
+        is exhausted. With `reverse`, such a client holds the whole list in memory. `at` is supported only if the read
+        is verified.
         """
         raw, asked, prover = to_bytes(key), Asked.of(at), self._prover(verify, verdict)
         if at is not None and not prover:
@@ -452,9 +469,11 @@ class Client(Administration):
         on_gaps: OnGaps | None = None,
         verify: bool | None = None,
     ) -> Listing[ActivityEntry]:
-        """The writes, deletes and erasures of all tables, the newest first. With keys it needs `verify=False`.
+        """Lists the audit trail: the writes, deletes and erasures of all tables, newest first.
 
-        The filters of `diff` apply to single entries. The `scope` "admin" lists changes of rights, rules and keys.
+        The filters are those of `diff`, but apply to individual entries. `scope="admin"` lists changes of permissions,
+        table settings and signing keys instead. No proof covers the result, so a client with `keys` must pass
+        `verify=False`.
         """
         self._check_may_believe("a list of activity", verify)
         query = DiffQuery.of(Range(DEFAULT), since, until, kinds, author, where, changed_field, page_size).filters()
@@ -481,12 +500,13 @@ class Client(Administration):
         verify: bool | None = None,
         verdict: Verdict | None = None,
     ) -> Listing[RecordChange]:
-        """The records that were added, changed, deleted, expired or erased between two moments, by their keys.
+        """Lists the records that were added, changed, deleted, expired or erased in a period, in key order.
 
-        A record is listed if it has an event of one of the `kinds` by the `author`, and if some value that it had in
-        the period fits `where`. `author` is a principal or an end user, as in `Author.matches`.
-        With `changed_field`, that event must also have changed or removed this field.
-        Only a client with `proved=True` proves that the list is complete. `on_gaps` is as in `find`.
+        A record is listed if it has an event of one of the `kinds` by `author`, and if any value that it had during the
+        period satisfies `where`. `author` is a principal or an end user; see `Author.matches`. With `changed_field`,
+        that event must also have changed or removed the given field.
+
+        Only a client with `proved=True` proves that the list is complete. `on_gaps` works as in `find`.
         """
         query = DiffQuery.of(Range.of(table, prefix), since, until, kinds, author, where, changed_field, page_size)
         prover = self._prover(verify, verdict)
@@ -519,7 +539,10 @@ class Client(Administration):
         on_gaps: OnGaps | None = None,
         verify: bool | None = None,
     ) -> DiffTotals:
-        """Counts the records of `diff`, and adds up fields before and after. With keys it needs `verify=False`."""
+        """Counts the records that `diff` would list, and sums the fields in `sum` before and after the period.
+
+        No proof covers the result, so a client with `keys` must pass `verify=False`.
+        """
         self._check_may_believe("a count or a sum", verify)
         query = DiffQuery.of(Range.of(table, prefix), since, until, kinds, author, where, changed_field, None)
         return query.totals(self._pages(self._paging(table), on_gaps), sum)
@@ -534,10 +557,10 @@ class Client(Administration):
         after: str | None = None,
         verify: bool | None = None,
     ) -> Watch:
-        """Follows the writes to a table, or with `table="*"` to all. Returns when it is connected.
+        """Opens a change stream of the writes to a table, or to all tables with `table="*"`. Returns once connected.
 
-        It begins now, at the sequence number `start`, or `after` the `position` of an earlier watch. It is not proved
-        that the server sends every entry.
+        The stream begins now, at the sequence number `start`, or `after` the `position` of an earlier watch.
+        Verification does not prove that the server sends every entry.
         """
         if self._proved and verify is not False:
             raise unprovable("a watch", "pass verify=False, and get each key that it reports")
@@ -555,10 +578,12 @@ class Client(Administration):
         witnesses: str | os.PathLike[str] | None = None,
         stamp_ca: str | os.PathLike[str] | None = None,
     ) -> Entry | None:
-        """The verified revision with this number, or the newest one. It may be a deletion, expired or erased.
+        """Returns a key's revision with the given sequence number, or its newest revision, verified by its receipt.
 
-        `witnesses` and `stamp_ca` demand what they do in `verify_receipt`. Until the server has such a receipt, this
-        raises a `RefusedError` with the status 409.
+        The revision may be a deletion, expired or erased. Returns None if the server reports no such revision.
+
+        `witnesses` requires cosignatures and `stamp_ca` a trusted timestamp, as in `verify_receipt`. Until the server
+        has such a receipt, the call raises a `RefusedError` with the status 409.
         """
         prover, policy = Prover(self._required_trust()), None if witnesses is None else read_policy(witnesses)
         entry = prover.entry(table, to_bytes(key), sequence)
@@ -567,12 +592,15 @@ class Client(Administration):
         return prover.endorsed(entry, policy, None if stamp_ca is None else os.fspath(stamp_ca))
 
     def bundle(self, transaction_id: str) -> list[Entry]:
-        """Proves that a transaction has written exactly these entries. They have no values, and share one receipt."""
+        """Returns all entries that a transaction wrote, with a proof that there are no others.
+
+        The entries have no values, and each has the whole bundle as its `receipt`.
+        """
         text, parts = Prover(self._required_trust()).bundle(transaction_id)
         return [to_entry(placed, None, text) for part in parts for placed in part.placed]
 
     def checkpoints(self) -> list[Checkpoint]:
-        """Fetches, checks and remembers the newest checkpoint of each ledger, in the order of the shards."""
+        """Fetches, verifies and remembers the latest checkpoint of each ledger. Returns them in shard order."""
         return [ledger.newest() for ledger in self._required_trust().ledgers()]
 
     def _paging(self, table: str) -> Paging:

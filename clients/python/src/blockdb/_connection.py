@@ -1,4 +1,4 @@
-"""HTTP/1.1 connections with deadlines, and the pool that keeps them open."""
+"""HTTP/1.1 connections with deadlines, and a pool of keep-alive connections."""
 
 import io
 import os
@@ -17,7 +17,7 @@ from .errors import ConnectError, TlsError
 
 
 class Server:
-    """The address of a server."""
+    """The parsed URL of a server."""
 
     def __init__(self, url: str) -> None:
         parts = urlsplit(url)
@@ -33,7 +33,7 @@ class Server:
 
 
 class Connection:
-    """A connection on which a whole exchange has one deadline, however slowly its bytes arrive."""
+    """A connection with one deadline for a whole request and its response, however slowly the bytes arrive."""
 
     def __init__(self, server: Server, tls: ssl.SSLContext | None, timeout: float) -> None:
         self.server = server
@@ -45,7 +45,7 @@ class Connection:
             if tls and server.secure:
                 self._socket = tls.wrap_socket(self._socket, server_hostname=server.host)
         except (ssl.SSLEOFError, ssl.SSLZeroReturnError, ssl.SSLSyscallError) as error:
-            # A balancer does this while its member is down, so another attempt may succeed.
+            # A load balancer closes the connection like this while its backend is down, so a retry may succeed.
             raise ConnectError(f"{server.name} has closed the connection during the TLS handshake: {error}") from error
         except ssl.SSLError as error:
             raise TlsError(f"no TLS with {server.name}: {error}. Check the address and the certificates") from error
@@ -53,26 +53,28 @@ class Connection:
             raise ConnectError(f"cannot connect to {server.name}: {error}") from error
 
     def request(self, method: str, path: str, headers: Mapping[str, str], body: bytes, timeout: float) -> HTTPResponse:
-        """Sends a request, and returns the answer with its body unread."""
+        """Sends a request, and returns the response with its body still unread. `timeout` is in seconds."""
         lines = [f"{method} {self.server.path}{path} HTTP/1.1", f"Host: {self.server.name}"]
         lines += (f"{name}: {value}" for name, value in headers.items())
         self.allow(timeout)
         self._socket.settimeout(timeout)
-        # A server may refuse a request and close the connection before it has read the body. Its answer says why.
+        # Ignore a failed send: a server may reject the request and close the connection before reading the body, and
+        # its response then gives the reason.
         with suppress(OSError):
             self._socket.sendall("\r\n".join([*lines, "", ""]).encode("ascii") + body)
-        response = HTTPResponse(cast(socket.socket, self), method=method)  # It uses only makefile.
+        # HTTPResponse calls only makefile on its socket.
+        response = HTTPResponse(cast(socket.socket, self), method=method)
         try:
             response.begin()
         except ssl.SSLError as error:
-            # With TLS 1.3, the server refuses a client's certificate only after the client's half of the handshake.
+            # With TLS 1.3, the server rejects a client certificate only after the client has finished its handshake.
             if re.search("ALERT.*(CERTIFICATE|UNKNOWN_CA)", str(error)):
                 raise TlsError(f"{self.server.name} does not accept the client's certificate: {error}") from error
             raise
         return response
 
     def allow(self, seconds: float) -> None:
-        """Sets the time in which the following reads must end."""
+        """Sets the deadline for all following reads to this many seconds from now."""
         self._deadline = time.monotonic() + seconds
 
     def receive(self, buffer: Any) -> int:
@@ -86,7 +88,7 @@ class Connection:
         return io.BufferedReader(_Input(self))
 
     def is_usable(self) -> bool:
-        """Whether an idle connection is still open, and is not shared with the parent of a forked process."""
+        """Returns whether this idle connection is still open, and was not inherited from a parent process by a fork."""
         if self._process == os.getpid():
             try:
                 self._socket.setblocking(False)
@@ -96,7 +98,7 @@ class Connection:
         return False
 
     def interrupt(self) -> None:
-        """Wakes the thread that waits on this connection."""
+        """Shuts the socket down, to wake any thread that is blocked on this connection."""
         if self._process == os.getpid():
             with suppress(OSError):
                 socket.socket.shutdown(self._socket, socket.SHUT_RDWR)  # SSLSocket's own method would turn TLS off.
@@ -117,7 +119,7 @@ class _Input(io.RawIOBase):
 
 
 class Pool:
-    """Lends each connection to one thread at a time."""
+    """A pool of connections, each of which is lent to one thread at a time. Thread-safe."""
 
     def __init__(self, tls: ssl.SSLContext | None, connect_timeout: float) -> None:
         self._tls = tls

@@ -1,4 +1,7 @@
-"""What has changed between two moments, as the server says. `_verified_diff` derives the same from evidence."""
+"""The types and unverified queries for the changes between two points in time.
+
+`_verified_diff` derives the same results from proofs.
+"""
 
 import json
 import re
@@ -19,25 +22,27 @@ T = TypeVar("T")
 ChangeKind = Literal["added", "changed", "deleted", "expired", "erased"]
 
 VALUE_BYTES_MAX = 128 << 10
-NAMES_MAX = 4 * VALUE_BYTES_MAX  # Each name repeats those around it, so all names can be much longer than the value.
+# The limit on the total length of a value's flattened field names. Each name repeats its parents' names, so the total
+# can far exceed the value's size.
+NAMES_MAX = 4 * VALUE_BYTES_MAX
 
 
 @dataclass(frozen=True)
 class ChangeEvent:
-    """One thing that has happened to a record."""
+    """One event in a record's history: a write, a deletion, an expiry or an erasure."""
 
     kind: ChangeKind
     sequence: int
-    """The revision that was written, has expired or was erased."""
+    """The sequence number of the revision that was written, expired or was erased."""
     timestamp: datetime
     author: str | None = None
     author_name: str | None = None
-    """Only if the call verifies nothing."""
+    """The name of the author's principal. Only unverified calls provide it."""
 
 
 @dataclass(frozen=True)
 class FieldChange:
-    """A field that differs. `before` and `after` are JSON, and None where the field is absent."""
+    """A field that differs between two values. `before` and `after` are JSON text, or None if the field is absent."""
 
     field: str
     before: str | None
@@ -46,24 +51,24 @@ class FieldChange:
 
 @dataclass(frozen=True, kw_only=True)
 class RecordChange:
-    """What has happened to one record between two moments."""
+    """The change of one record between two points in time."""
 
     key: bytes
     kind: ChangeKind
-    """The net effect. A record that was added and then corrected is "added". One that was changed back is "changed"."""
+    """The net effect: "added" for a record that was added and then corrected, "changed" even if it was changed back."""
     before: Entry | None
     after: Entry | None
     previous: Entry | None
-    """The last value that both came and went in the period."""
+    """The last value that was both written and superseded (replaced, deleted or expired) within the period, if any."""
     events: tuple[ChangeEvent, ...]
-    """The oldest first; at most the newest 100."""
+    """The record's events in the period, oldest first. Only the newest 100 are kept; `event_count` counts all."""
     event_count: int
     base_sequence: int | None
-    """The newest revision at the first moment, also if that is a delete or had expired."""
+    """The sequence number of the newest revision at the start of the period, even if it is a delete or had expired."""
 
     @property
     def fields(self) -> list[FieldChange] | None:
-        """Those that differ, sorted by name. None unless `before` and `after` are JSON objects of at most 128 KiB."""
+        """The fields that differ, sorted by name. None unless both values are JSON objects of at most 128 KiB."""
         try:
             first, second = (_flat((entry and entry.value) or b"") for entry in (self.before, self.after))
         except (ValueError, RecursionError):
@@ -74,30 +79,33 @@ class RecordChange:
 
 @dataclass(frozen=True)
 class DiffSum:
-    """The exact sums of a field over the changed records."""
+    """The exact sums of one field over the changed records, at the start and at the end of the period."""
 
     before: Decimal
     after: Decimal
     unreadable: int
-    """How many values are erased or have no number there."""
+    """The number of values that the sums omit, because they are erased or have no number in the field."""
 
 
 @dataclass(frozen=True)
 class DiffTotals:
-    """The number of changed records of each kind, and the sums of each field."""
+    """The result of `Client.diff_totals`: the number of changed records of each kind, and the sums of each field."""
 
     counts: Mapping[ChangeKind, int]
     sums: Mapping[str, DiffSum]
     currencies: frozenset[str]
-    """Some that the added values name. With several, a sum may have added euros to dollars."""
+    """Some of the currencies that the summed values name. If there are several, a sum may mix euros and dollars."""
     warnings: tuple[str, ...] = ()
-    """What the server could not search, so that the counts may be too low."""
+    """Messages about what the server could not search. If there are any, the counts may be too low."""
     breaks: tuple[str, ...] = ()
-    """As `Listing.breaks`."""
+    """Messages about recording gaps in the period: intervals in which the ledger may have missed changes."""
 
 
 def parse_small_object(value: bytes) -> Any:
-    """Numbers become bytes, which keep their digits and are no texts."""
+    """Parses a JSON object of at most 128 KiB without duplicate names, or raises a ValueError.
+
+    Numbers are returned as bytes, which preserves their digits and distinguishes them from strings.
+    """
 
     def unique(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
         if len(dict(pairs)) < len(pairs):
@@ -111,12 +119,12 @@ def parse_small_object(value: bytes) -> Any:
         object_pairs_hook=unique,
         parse_float=str.encode,
         parse_int=str.encode,
-        parse_constant=int,  # It refuses NaN and Infinity, which are no JSON.
+        parse_constant=int,  # int raises for NaN and Infinity, which are not valid JSON.
     )
 
 
 def _flat(value: bytes) -> dict[str, str]:
-    """The JSON of the innermost fields of an object, by their names."""
+    """Flattens a JSON object to a mapping from each leaf field's dotted name to its JSON text."""
     fields, waiting, names = {}, [("", parse_small_object(value))], 0
     for path, members in waiting:
         for name, inner in members.items():
@@ -146,7 +154,7 @@ def to_kind(name: str) -> ChangeKind:
 
 @dataclass(frozen=True)
 class DiffQuery:
-    """The changes that were asked for. Without `since`, the period begins before the first entry."""
+    """The parameters of a diff. If `since` is None, the period begins before the first entry."""
 
     keys: Range
     since: Asked | None
@@ -174,7 +182,7 @@ class DiffQuery:
         return DiffQuery(keys, *period, tuple(map(to_kind, kinds)), author, where, page_size, changed_field)
 
     def filters(self) -> dict[str, object]:
-        """The parameters that `activity` takes too."""
+        """Returns the query parameters that the routes `diff` and `activity` have in common."""
         return {
             "from": self.since and (self.since.parameter or now().date()),
             "to": self.until.parameter,

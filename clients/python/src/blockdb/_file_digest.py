@@ -1,4 +1,4 @@
-"""Files of any size: the ledger keeps their digests."""
+"""Records files of any size in the ledger by their SHA-256 digests."""
 
 import hashlib
 import json
@@ -14,7 +14,10 @@ from .errors import DuplicateKeyError
 
 @dataclass(frozen=True)
 class FileDigest:
-    """Stands for a file in the ledger. The file itself stays elsewhere, and no comparison uses its name."""
+    """A file's digest, size and name, which represent the file in the ledger.
+
+    The file itself is stored elsewhere. `matches` and `check` ignore the name.
+    """
 
     sha256: str
     size: int
@@ -26,7 +29,7 @@ class FileDigest:
 
     @classmethod
     def of(cls, file: str | os.PathLike[str] | IO[bytes], name: str | None = None) -> "FileDigest":
-        """Reads a file in little memory, or the rest of a stream. A stream needs a name."""
+        """Hashes a file, or the rest of a binary stream, in constant memory. A stream requires `name`."""
         if isinstance(file, str | os.PathLike):
             with open(file, "rb") as stream:
                 return cls.of(stream, os.path.basename(file) if name is None else name)
@@ -39,11 +42,11 @@ class FileDigest:
         return cls(digest.hexdigest(), size, name)
 
     def json(self) -> str:
-        """The value that records the file, for any put, batch or transaction."""
+        """Returns the JSON value that records the file, for use in a put, batch or transaction."""
         return json.dumps(asdict(self), separators=(",", ":"), ensure_ascii=False)
 
     def matches(self, value: bytes | None) -> bool:
-        """Whether a value, such as that of a checked receipt, is a JSON object with this digest and size."""
+        """Returns whether a value, such as that of a verified receipt, is a JSON object with this digest and size."""
         if value is None:
             raise ValueError("the entry has no value to compare: it is deleted, erased or withheld")
         if not isinstance(value, bytes | bytearray):
@@ -56,21 +59,24 @@ class FileDigest:
         return found.get("sha256") == self.sha256 and type(found.get("size")) is int and found["size"] == self.size
 
     def record(self, db: Client, key: Data | None = None, *, table: str = DEFAULT, **options: Any) -> Commit:
-        """Records the file, with the options of `Client.put`. The default key is the digest.
+        """Writes this digest to the ledger. The key defaults to `sha256`, and `options` are those of `Client.put`.
 
-        If a write-once key has this file under any name, it returns the first commit.
+        If a write-once key already records the same file, even under another name, the original commit is returned.
         """
         key = self.sha256 if key is None else key
         try:
             return db.put(key, self.json(), table=table, **options)
         except DuplicateKeyError:
-            # The second put proves what it is asked to prove.
+            # The lookup needs no verification: the second put verifies the value if `options` request that.
             first = self.check(db, key, table=table, verify=False)
             if first is None:
                 raise
             return db.put(key, first.text, table=table, **options)
 
     def check(self, db: Client, key: Data | None = None, *, table: str = DEFAULT, **options: Any) -> Entry | None:
-        """The entry of a key if it records this file, and else None. It reads and verifies as `Client.get` does."""
+        """Returns the key's entry if it records this file, and otherwise None.
+
+        The key defaults to `sha256`. The entry is read and verified by `Client.get`, which receives `options`.
+        """
         entry = db.get(self.sha256 if key is None else key, table=table, **options)
         return entry if entry and self.matches(entry.value) else None

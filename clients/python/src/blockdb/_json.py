@@ -1,4 +1,4 @@
-"""Writes an object as JSON without losing a digit. The module `json` cannot write a `Decimal` as a number."""
+"""Serialises values as JSON without losing digits. The standard `json` cannot write a `Decimal` as a number."""
 
 import json
 from collections.abc import Mapping
@@ -8,7 +8,7 @@ PLAIN_DECIMALS_MAX = 100
 
 
 def to_json(value: object, place: str = "value") -> str:
-    """The compact JSON of a value. `place` names it in errors."""
+    """Returns a value as compact JSON. `place` is the value's path, for use in error messages."""
     if isinstance(value, Mapping):
         if not all(isinstance(name, str) for name in value):
             raise TypeError(f"{place} has a name that is no str, which JSON cannot hold")
@@ -19,7 +19,7 @@ def to_json(value: object, place: str = "value") -> str:
     if isinstance(value, Decimal | float) and not Decimal(str(value)).is_finite():
         raise ValueError(f"{place} is {value}, which JSON cannot hold")
     if isinstance(value, Decimal):
-        # str would turn 0.00000001 into 1E-8, which diff shows as a change.
+        # Avoid str, which would turn 0.00000001 into 1E-8. A diff would show that as a change.
         return f"{value:f}" if -PLAIN_DECIMALS_MAX <= int(value.as_tuple().exponent) <= 0 else str(value)
     if value is None or isinstance(value, str | int | float):
         return json.dumps(value, ensure_ascii=False)

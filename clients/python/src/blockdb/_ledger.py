@@ -1,4 +1,7 @@
-"""Compares the checkpoints of one ledger with the remembered one (docs/internals/LEDGER.md, section Receipt)."""
+"""Checks that a ledger's checkpoints are consistent with the one that the client remembers.
+
+See docs/internals/LEDGER.md, section Receipt.
+"""
 
 import functools
 import threading
@@ -27,7 +30,11 @@ H = TypeVar("H", bound=HistoryError)
 
 
 def cosigned_if_needed(threshold: int, prove: Callable[[bool], T]) -> T:
-    """The member that answers may sign with a key that this client lacks. Then a majority is asked to sign."""
+    """Calls `prove` without requesting cosignatures if that can suffice, and otherwise with them.
+
+    Even with a threshold of 1, the responding member may sign with a key that this client lacks. `prove(True)` then
+    requests the signatures of a majority of the members.
+    """
     if threshold == 1:
         try:
             return prove(False)
@@ -37,7 +44,7 @@ def cosigned_if_needed(threshold: int, prove: Callable[[bool], T]) -> T:
 
 
 class Growth(NamedTuple):
-    """A consistency proof, not checked yet."""
+    """A consistency proof between two tree sizes, not yet verified."""
 
     old_size: int
     new_size: int
@@ -49,7 +56,7 @@ class Growth(NamedTuple):
 
 
 class OwnWrites:
-    """How many blocks each ledger has after the client's newest write, as the server has reported it."""
+    """For each ledger, the block count that includes this client's latest write, as the server reported it."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
@@ -64,7 +71,7 @@ class OwnWrites:
 
 
 class Ledger:
-    """Who may sign for a ledger, and what the client knows of it."""
+    """The client's state for one ledger: the trusted signers, and the remembered checkpoint."""
 
     def __init__(
         self,
@@ -78,13 +85,13 @@ class Ledger:
         self.id = ledgers[shard]
         self.shard = shard
         self.parameter = self.id if shard else None
-        """The server and the store know the first ledger as None."""
+        """The ledger's id in requests and in the checkpoint store, which is None for shard 0."""
         self._transport = transport
         self._store = store
         self._own = own
         self._keyring = keyring
         self.offered: deque[Growth] = deque(maxlen=64)
-        """The proofs that came with the last writes. One that holds saves a request."""
+        """Consistency proofs that came with recent responses. Finding a valid one here saves a request."""
 
     @property
     def signers(self) -> verifier.Signers:
@@ -97,12 +104,15 @@ class Ledger:
         return self._store.load(self.parameter)
 
     def floor(self) -> Checkpoint | None:
-        """The checkpoint that evidence for the present must reach. It has the client's own writes."""
+        """Returns the checkpoint that proofs of the current state must be at least as new as, or None if there is none.
+
+        It is the remembered checkpoint, refreshed first if that does not yet cover the client's own writes.
+        """
         remembered = self.remembered()
         return self.newest() if blocks_of(remembered) < self._own.blocks(self.id) else remembered
 
     def newest(self, wanted: int = 0) -> Checkpoint:
-        """Fetches, checks and remembers a checkpoint of the present. The server is asked for `wanted` blocks."""
+        """Fetches, verifies and remembers the latest checkpoint, requesting one with at least `wanted` blocks."""
 
         def fetch(at_least: int, cosigned: bool) -> Checkpoint:
             query = {"ledger": self.parameter, "at_least": at_least or None, "cosigned": cosigned}
@@ -117,7 +127,8 @@ class Ledger:
             except RefusedError as error:
                 if not at_least or not _is_about_the_ledger(error):
                     raise
-                received = fetch(0, cosigned)  # The server has none that is this new. Its newest is the evidence.
+                # The server has no checkpoint that new. Fetch its latest as evidence of that.
+                received = fetch(0, cosigned)
             self.check_signed(received, received.note)
             self.check_not_older(received, before)
             if received.tree_size < own:
@@ -129,7 +140,11 @@ class Ledger:
         return cosigned_if_needed(self.signers.threshold, prove)
 
     def keyring_for_the_past(self) -> verifier.Keyring:
-        """Lets a retired key count if the server proves that its checkpoint leads to the end of the key."""
+        """Returns a keyring that also accepts retired keys, for proofs about the past.
+
+        A retired key counts only if the server proves that the signed checkpoint is a prefix of the key's last valid
+        tree.
+        """
 
         @functools.cache
         def paths(checkpoint: Checkpoint, end: verifier.KeyEnd) -> list[list[bytes]]:
@@ -145,26 +160,31 @@ class Ledger:
         return self._keyring.for_the_past(verifier.RetiredKeys(paths))
 
     def check_signed(self, received: Checkpoint, evidence: str, keyring: verifier.Keyring | None = None) -> None:
-        """Only current keys count, unless the keyring is one for the past."""
+        """Verifies a checkpoint's signatures. Retired keys count only with a `keyring` from `keyring_for_the_past`."""
         signers = keyring.ledgers[self.signers.name] if keyring else self.signers
         try:
             received.verify(signers)
         except verifier.Refused as refused:
-            # A note that is not valid may still have one valid signature, which convicts its key.
+            # A rejected checkpoint may still have one valid signature, which can prove that its key signed a fork.
             remembered = self.remembered()
             if remembered and _convicted(signers, remembered, received):
                 raise _conflict(signers, remembered, received, "their roots differ") from refused
             raise SignatureError(f"the checkpoint is not valid: {refused}", evidence) from refused
 
     def check_not_older(self, received: Checkpoint, before: Checkpoint | None) -> None:
-        """Names a server that lags or has lost blocks, before its answer is only found too old."""
+        """Raises a `HistoryError` if `received` has fewer blocks than `before`.
+
+        That error shows whether the server lags or has lost blocks. Later checks would only report a result that is too
+        old.
+        """
         if received.tree_size < blocks_of(before):
             self.remember(received, before)
 
     def remember(self, received: Checkpoint, before: Checkpoint | None = None) -> None:
-        """Remembers a signed checkpoint if it continues the remembered one.
+        """Checks that a verified checkpoint is consistent with the remembered one, and stores it if it is newer.
 
-        It must reach `before`, which was remembered when it was requested. Another call may have brought a newer one.
+        `before` is the checkpoint that was remembered when the request was sent, and `received` must be at least as
+        new. It may be older than the one remembered now, which a concurrent call may have advanced.
         """
         while True:
             remembered = self.remembered()

@@ -1,4 +1,4 @@
-"""Reads scans, searches and histories page by page."""
+"""Pagination for scans, searches and histories."""
 
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
@@ -15,12 +15,12 @@ EntriesAndCursor = tuple[list[Entry], str | None]
 
 @dataclass(frozen=True)
 class Page(Generic[T]):
-    """A part of a `Listing`."""
+    """One page of a `Listing`, as `Listing.page` returns it."""
 
     items: list[T]
-    """There may be few or none, although more follow."""
+    """The page's items. A page may be short or empty even though more pages follow."""
     cursor: str | None
-    """Asks for the next page, also in another process. None on the last page."""
+    """The argument of `Listing.page` that fetches the next page, even in another process. None on the last page."""
     searched: str = ""
     warnings: tuple[str, ...] = ()
     breaks: tuple[str, ...] = ()
@@ -28,7 +28,7 @@ class Page(Generic[T]):
 
 @dataclass
 class Paging:
-    """Which pages a read fetches, and what the server has said about them."""
+    """The pagination state of one read: which pages to fetch, and the cursor and warnings that the server returned."""
 
     one_page: bool = False
     start: str | None = None
@@ -38,9 +38,9 @@ class Paging:
     warnings: tuple[str, ...] = ()
     breaks: tuple[str, ...] = ()
     report: Callable[[str], None] | None = None
-    """Gets each new sentence. None for a read that the client makes for itself."""
+    """Called with each new warning or recording gap message. None for the client's internal reads."""
     expiry_warning: str | None = None
-    """Replaces the server's sentence about expired records."""
+    """If set, a message that replaces the server's warning about expired records."""
 
     def note(self, warnings: Iterable[str] = (), breaks: Iterable[str] = ()) -> None:
         known = {*self.warnings, *self.breaks}
@@ -51,7 +51,10 @@ class Paging:
                 self.report(sentence)
 
     def place(self, cursor: str | None, at: dict[str, object]) -> dict[str, object]:
-        """The parameters of a page. A cursor contains its moment, which counts unless the cursor is untrusted."""
+        """Returns the query parameters that select a page and its point in time.
+
+        A cursor contains its own point in time, which replaces `at` unless the cursor is untrusted.
+        """
         if not cursor:
             return at
         return {**at, "untrusted_cursor": cursor} if self.untrusted else {"cursor": cursor}
@@ -62,7 +65,7 @@ class Paging:
 
 
 class Listing(Iterator[T]):
-    """An iterator that fetches pages as you go. A web application asks for one `page` at a time instead."""
+    """An iterator that fetches pages on demand. To serve one page per web request, call `page` instead."""
 
     def __init__(self, read: Callable[[Paging], Iterator[T]], report: Callable[[str], None] | None = None) -> None:
         self._read, self._paging = read, Paging(report=report)
@@ -72,14 +75,14 @@ class Listing(Iterator[T]):
         return next(self._items)
 
     def close(self) -> None:
-        """Ends the iteration."""
+        """Ends the iteration. No further pages are fetched."""
         self._items = iter(())
 
     def page(self, cursor: str | None = None, *, untrusted: bool = False) -> Page[T]:
-        """The first page, or the one for a `Page.cursor` of a call with the same arguments.
+        """Returns the first page, or the page at `cursor`, a `Page.cursor` from a call with the same arguments.
 
-        Pass `untrusted=True` if the cursor comes from a user. Only its position then counts, so each page shows the
-        moment of the call, by default the present.
+        Pass `untrusted=True` if the cursor comes from a user. The server then uses only the cursor's position, and not
+        its point in time. Each page shows the point in time that the call specifies, by default the present.
         """
         paging = Paging(one_page=True, start=cursor or None, untrusted=untrusted, report=self._paging.report)
         items = list(self._read(paging))
@@ -87,23 +90,29 @@ class Listing(Iterator[T]):
 
     @property
     def searched(self) -> str:
-        """Once an unverified `diff` or `activity` has fetched a page: what the server has searched, if it says so."""
+        """The server's description of what it searched, or empty.
+
+        Only an unverified `diff` or `activity` sets it, once a page has been fetched.
+        """
         return self._paging.searched
 
     @property
     def warnings(self) -> tuple[str, ...]:
-        """What the server could not search, or has left out. Show them, because the list may lack entries."""
+        """Messages about what the server omitted or could not search. Show them, as the list may be incomplete."""
         return self._paging.warnings
 
     @property
     def breaks(self) -> tuple[str, ...]:
-        """The times of the period in which the ledger may have missed changes, in sentences. Show them too."""
+        """Messages about recording gaps in the period: intervals in which the ledger may have missed changes.
+
+        Show them to the user together with `warnings`.
+        """
         return self._paging.breaks
 
 
 @dataclass(frozen=True)
 class Range:
-    """The keys of a table that were asked for."""
+    """The requested keys of a table: those with `prefix`, from `start` (inclusive) to `stop` (exclusive)."""
 
     table: str
     prefix: bytes | None = None
@@ -139,7 +148,7 @@ def with_values(page: Fields, name: str) -> list[Fields]:
 
 
 def paged(fetch: Callable[[str | None], tuple[list[T], str | None]], paging: Paging | None = None) -> Iterator[T]:
-    """Fetches the next page when the previous one is used up."""
+    """Yields the items of successive pages, fetching each page only when the previous one is exhausted."""
     paging = paging or Paging()
     cursor = paging.start
     while True:
@@ -148,6 +157,6 @@ def paged(fetch: Callable[[str | None], tuple[list[T], str | None]], paging: Pag
             raise MalformedAnswerError("the listing makes no progress: the server returned the same cursor again")
         yield from entries
         if following is None or paging.one_page:
-            paging.following = following  # A reader that has stopped within the page gets no cursor.
+            paging.following = following  # Set only once the whole page has been consumed.
             return
         cursor = following

@@ -1,4 +1,4 @@
-"""What the client takes and returns."""
+"""The types of the client's arguments and results, and their conversion from and to the HTTP API's JSON."""
 
 import json
 import time
@@ -16,17 +16,18 @@ from ._wire import Fields, given
 DEFAULT = "default"
 
 Data = bytes | bytearray | memoryview | str
-"""A key or a value. A text stands for its UTF-8."""
+"""A key or a value. A string is encoded as UTF-8."""
 
 Value = Data | Mapping[str, object]
-"""A value. A mapping stands for its JSON, in which a `Decimal` is a number with all its digits."""
+"""A value to write. A mapping is written as JSON, in which a `Decimal` becomes a number with all its digits."""
 
 Policy = Literal["write-once", "versioned"]
 
 At = int | Sequence[int] | datetime | date | str
-"""A height, a cut with one height for each shard, a time, or the end of a day in UTC. Today's date is the present.
+"""A point in time: a block height, a sequence with one height for each shard, a datetime, or a date.
 
-A text has one of these in the form that the server takes, such as "12.40.7".
+A date means the end of that day in UTC, except that today's date means the present. A string gives any of these in the
+server's syntax, such as "12.40.7" for three shards.
 """
 
 EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
@@ -53,76 +54,81 @@ _SENTENCES = {
 
 @dataclass
 class Verdict:
-    """What the answer of one verified call rests on. Pass a new one as `verdict`, and the call fills it in.
+    """Describes what a verified call proved, and what it did not.
 
-    That of a list covers the rows that the list has given so far. If the call raises, it says nothing.
+    Pass a new instance as `verdict`, and the call fills it in. For a list, the verdict covers the rows returned so far.
+    If the call raises an exception, the verdict is meaningless.
     """
 
     keys: set[str] = field(default_factory=set)
-    """The trusted keys that have signed the evidence."""
+    """The trusted public keys that signed the call's proofs."""
     heights: dict[str, int] = field(default_factory=dict)
-    """For each ledger id, the last block of the state that was read. A receipt of the present names none."""
+    """For each ledger id, the height of the last block in the state that was read.
+
+    A read of the current state that is verified only by receipts adds none.
+    """
     unproved: set[str] = field(default_factory=set)
-    """A word for each thing that is not proved, such as "newest" or "time"."""
+    """A keyword for each aspect of the result that is not proved, such as "newest" or "time"."""
 
     def sentences(self) -> list[str]:
-        """A sentence for each thing that is not proved."""
+        """Returns an explanatory sentence for each item of `unproved`."""
         return [sentence for word, sentence in _SENTENCES.items() if word in self.unproved]
 
 
 @dataclass(frozen=True, kw_only=True)
 class Entry:
-    """One revision of a key. A field is None if the server's answer does not have it."""
+    """One revision of a key. An optional field is None if the server's response does not include it."""
 
     table: str
     key: bytes
     value: bytes | None
-    """None for a deletion, and for a value that was erased or withheld."""
+    """The value's bytes. None for a deletion, and for a value that was erased or withheld."""
     deleted: bool = False
     sequence: int | None
-    """Its number in its ledger. None for a write of a transaction that is not committed yet."""
+    """The entry's sequence number in its ledger. None for a transaction's own uncommitted write."""
     ledger_id: str | None = None
     height: int | None = None
     timestamp: datetime | None = None
     expires_at: datetime | None = None
     author: str | None = None
-    """The id of the principal who wrote it, perhaps with an end user. `Author.parse` takes it apart."""
+    """The id of the principal who wrote the entry, optionally with an end user. `Author.parse` splits it."""
     erasure_sequence: int | None = None
-    """The number of the entry in `_erasures` that records the erasure of its value."""
+    """If the value was erased, the sequence number of the entry in `_erasures` that records the erasure."""
     receipt: str | None = field(default=None, repr=False)
-    """The proof in JSON, which anybody with the public key can check. None if the entry was not verified.
+    """The entry's proof as JSON, which anybody with the public key can check. None if the entry was not verified.
 
-    After a proved read it is the page of the proof of state that has this entry, unless a late transaction adds it.
-    With `fast_get`, a get has the page of the table's last root, or a receipt if the entry is newer than that.
+    After a read with `proved=True`, this is the page of the state proof that contains the entry. It is a plain receipt
+    if the entry belongs to a cross-shard transaction that its shard applied after the snapshot. With `fast_get`, it is
+    the page for the table's latest state root, or a plain receipt if the entry is newer than that root.
     """
 
     @property
     def verified(self) -> bool:
-        """Whether all fields come from a checked proof."""
+        """Whether all of the entry's fields come from a verified proof."""
         return self.receipt is not None
 
     @property
     def state(self) -> Literal["present", "deleted", "erased", "withheld"]:
-        """Why it has a value or none. "withheld" means that there is neither the value nor a record of its erasure."""
+        """Whether the entry has a value, and if not, why. "withheld" means it is missing without a recorded erasure."""
         if self.deleted or self.value is not None:
             return "deleted" if self.deleted else "present"
         return "withheld" if self.erasure_sequence is None else "erased"
 
     @property
     def text(self) -> str:
-        """The value, decoded from UTF-8."""
+        """The value, decoded as UTF-8. Raises a ValueError if the entry has no value."""
         if self.value is None:
             raise ValueError(f"the entry has no value: it is {self.state}")
         return self.value.decode()
 
     def json(self) -> Any:
-        """The value, parsed as JSON. A number with a fraction or an exponent is an exact `Decimal`."""
+        """Parses the value as JSON. A number with a fraction or an exponent becomes an exact `Decimal`."""
         return json.loads(self.text, parse_float=Decimal)
 
 
 @dataclass(frozen=True, kw_only=True)
 class Place:
-    """Where the ledger has one verified put or delete."""
+    """The location of one verified put or delete in the ledger."""
 
     table: str
     key: bytes
@@ -131,63 +137,63 @@ class Place:
     height: int
     timestamp: datetime
     existing: bool
-    """Whether a write-once key had this value already. Then this is the place of the earlier entry."""
+    """Whether the write-once key already had this value. If so, the other fields describe the earlier entry."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class Commit:
-    """Where a write is in the ledger. Unless the write was verified, this is the server's word."""
+    """The location of a committed write in the ledger. It is proved only if `verified` is true."""
 
     ledger_id: str
     sequence: int
-    """The number of the first entry. For a transaction, that of the entry which records its commit."""
+    """The sequence number of the write's first entry or, for a transaction, of the entry that records its commit."""
     height: int
     block_hash: str
     timestamp: datetime
     existing: bool
-    """Whether the same write was in the ledger already, so that nothing was added."""
+    """Whether the ledger already contained the same write, so that nothing was added."""
     transaction_id: str | None
-    """For `Client.bundle`. Transactions have one, and so do batches that span several shards."""
+    """The id to pass to `Client.bundle`. Only transactions, and batches that span several shards, have one."""
     places: tuple[Place, ...] = ()
-    """After a verified write, the place of each key, in the order in which they were sent."""
+    """For a verified write, the location of each key's entry, in the order in which the keys were sent."""
 
     @property
     def verified(self) -> bool:
-        """Whether all fields come from a checked proof."""
+        """Whether all of the commit's fields come from a verified proof."""
         return bool(self.places)
 
 
 @dataclass(frozen=True, kw_only=True)
 class Erasure:
-    """What the server reports of an erasure. This is not verified."""
+    """The server's report on an erasure. It is not verified."""
 
     sequence: int
-    """The number of the entry in `_erasures` that records it."""
+    """The sequence number of the entry in `_erasures` that records the erasure."""
     pending: bool
-    """Whether a member of the cluster or the continuous backup may still have the value. Erase again to ask again."""
+    """Whether a cluster member or the continuous backup may still have the value. Repeat the erasure to poll this."""
     copies: tuple[str, ...]
-    """The known backups, and the files that a repair has set aside, which may still have the value."""
+    """The known backups, and the files quarantined by a repair, that may still contain the value."""
     warnings: tuple[str, ...] = ()
-    """Where else the value may live on, such as under another Redis key, with what to do."""
+    """Messages about other places where the value may remain, such as under another Redis key, and what to do."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class ErasedRevisions:
-    """What the server reports after it has erased the revisions of a record. This is not verified."""
+    """The server's report on `Client.erase_revisions`. It is not verified."""
 
     erased: int
-    """How many values the last attempt of this call has erased."""
+    """The number of values erased. If the client retried the request, only the last attempt is counted."""
     remaining: int
-    """How many values the record still has: a newest one that should stay, and those that were written meanwhile."""
+    """The number of values that the record still has: the newest if it was to be kept, and any written concurrently."""
     last: Erasure | None
-    """The newest erasure, and where any of the values may still be. None if none of the revisions ever had a value."""
+    """The latest erasure, with the places where any of the values may remain. None if no revision ever had a value."""
     warnings: tuple[str, ...] = ()
-    """As in `Erasure`, even if nothing was erased."""
+    """Messages about other places where the values may remain. There may be some even if nothing was erased."""
 
 
 @dataclass(frozen=True)
 class Gap:
-    """In how many entries a field was missing or null, and in how many it had another type or form."""
+    """Counts the entries in which a query's field was missing or null, or was unreadable (wrong type or format)."""
 
     field: str
     missing: int
@@ -195,43 +201,43 @@ class Gap:
 
 
 OnGaps = Callable[[tuple[Gap, ...]], object]
-"""Takes the gaps of each page that has some."""
+"""A callback that receives the `Gap` counts of each page that has any."""
 
 
 @dataclass(frozen=True)
 class Group:
-    """One row of `Client.groups`."""
+    """One row of the result of `Client.groups`."""
 
     count: int
     values: Mapping[str, Any]
-    """By names such as `date:month` and `sum(total)`. A number is an `int` or an exact `Decimal`."""
+    """The row's columns, by names such as `date:month` and `sum(total)`. Numbers are `int` or exact `Decimal`."""
     gaps: tuple[Gap, ...]
-    """What the whole search could not read, so that its sums lack it."""
+    """The fields that were missing or unreadable anywhere in the search. The sums omit those values."""
     mixed_currencies: Mapping[str, Sequence[str]] = field(default_factory=dict)
-    """A warning, if a sum may mix currencies: up to five values of each currency field that has several."""
+    """Non-empty if a sum may mix currencies: up to five values of each currency field that has more than one."""
 
 
 @dataclass(frozen=True)
 class Table:
-    """A table and its rules."""
+    """A table's name and settings."""
 
     name: str
     policy: str
     erasable: bool
     proved: bool = False
-    """Whether it gives the proofs of state that a client with `proved=True` needs."""
+    """Whether the table provides state proofs, which a client with `proved=True` needs."""
     require: str = ""
-    """The condition that new values must meet. It is empty if there is none."""
+    """The constraint that new values must satisfy, or empty if there is none."""
     created: bool | None = field(default=None, compare=False)
-    """Only from `create_table`: False if the table had been created before."""
+    """Set only by `create_table`: False if the table had already been created, and otherwise True."""
     differences: Mapping[str, str] = field(default_factory=dict, compare=False)
-    """Only from `create_table`: the table's own value of each property that is not as asked."""
+    """Set only by `create_table`: the existing table's value of each setting that differs from the requested one."""
 
 
 @checked
 @dataclass(frozen=True)
 class Put:
-    """An operation of a batch, with the arguments of `Client.put`."""
+    """A put operation for `Client.batch`. The fields are the arguments of `Client.put`."""
 
     key: Data
     value: Value
@@ -245,7 +251,7 @@ class Put:
 @checked
 @dataclass(frozen=True)
 class Delete:
-    """An operation of a batch, with the arguments of `Client.delete`."""
+    """A delete operation for `Client.batch`. The fields are the arguments of `Client.delete`."""
 
     key: Data
     _: KW_ONLY
@@ -254,7 +260,7 @@ class Delete:
 
 
 def quote(text: str) -> str:
-    """Makes a text into a literal for the conditions of `Client.find`. Use it for all texts from users."""
+    """Quotes a string as a literal for the conditions of `Client.find`. Use it for all strings that come from users."""
     if not isinstance(text, str):
         raise TypeError(f"quote takes a str, not {type(text).__name__}: write a number without quote")
     return "'" + text.replace("'", "''") + "'"
@@ -320,7 +326,7 @@ def read_entry(fields: Fields, table: str, key: bytes, *, in_transaction: bool =
 
 
 def read_found(fields: Fields, table: str, key: bytes, *, in_transaction: bool = False) -> Entry:
-    """Reads the answer to a get."""
+    """Parses the response to a get, and checks that it is about the requested key."""
     if (fields.required("table", str), fields.binary("key")) != (table, key):
         raise ValueError("it is about a different key than the one requested")
     fields.required("value", str)

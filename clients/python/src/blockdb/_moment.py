@@ -1,4 +1,7 @@
-"""Turns a read's `at` into a proved height for each ledger (docs/internals/LEDGER.md, section Point in time)."""
+"""Resolves a read's `at` to a verified block height in each ledger.
+
+See docs/internals/LEDGER.md, section Point in time.
+"""
 
 import json
 from dataclasses import dataclass, replace
@@ -14,15 +17,16 @@ from ._verifier import Checkpoint, require
 from ._wire import Fields, Request, lacks_route, refusal
 from .errors import RefusedError, UnprovedError
 
-SHARD_SLACK = timedelta(seconds=2)  # With shards, the cut of a time may drop the blocks of this long.
+# With shards, the snapshot for a time may omit blocks that were written up to this long before that time.
+SHARD_SLACK = timedelta(seconds=2)
 
-_Header = tuple[verifier.Header, list[bytes]]  # With its path to the checkpoint.
+_Header = tuple[verifier.Header, list[bytes]]  # A block header and its inclusion proof.
 _Times = tuple[datetime | None, datetime | None]
 
 
 @dataclass(frozen=True)
 class Asked:
-    """The moment of a question. The present has neither heights nor a time."""
+    """The point in time that a read requests: block heights, a time in UTC, or neither for the present."""
 
     heights: tuple[int, ...] = ()
     time: datetime | None = None
@@ -47,23 +51,23 @@ class Asked:
 
     @property
     def parameter(self) -> str | None:
-        """As the routes take it."""
+        """The point in time as the value of the HTTP parameter `at`. None for the present."""
         return self.time.isoformat() if self.time else ".".join(map(str, self.heights)) or None
 
     @property
     def query(self) -> dict[str, object]:
-        """For a route that reads entries."""
+        """The query parameters that select this point in time in a read request."""
         return {"at": self.parameter, "since_expired": self.since_expired}
 
     def expiry_time(self) -> datetime:
-        """When a verified read judges expiry."""
+        """Returns the time against which a verified read checks expiry: `time` with `since_expired`, otherwise now."""
         if self.since_expired and self.heights:
             raise ValueError("a verified read with since_expired needs a time or a date as at, not a height")
         return self.time if self.since_expired and self.time else now()
 
 
 def _parsed(text: str) -> At:
-    """A moment in the form in which the server takes it."""
+    """Parses a point in time in the server's syntax: heights separated by dots, an ISO 8601 time, or a date."""
     if "-" not in text:
         return [int(height) for height in text.split(".")]
     return datetime.fromisoformat(text.replace("Z", "+00:00")) if "T" in text else date.fromisoformat(text)
@@ -71,7 +75,10 @@ def _parsed(text: str) -> At:
 
 @dataclass(frozen=True)
 class _Shown:
-    """One ledger of a moment, not checked yet. The receipts stand for the headers of its block and the next one."""
+    """The server's unverified claim about one ledger's last block at a point in time.
+
+    `block` and `next` are receipts as JSON, or None. They serve to prove the headers of that block and of the next.
+    """
 
     height: int
     checkpoint: Checkpoint
@@ -85,7 +92,10 @@ class _Shown:
         return _Shown(fields.required("height", int), Checkpoint(fields.required("checkpoint", str)), block, following)
 
     def times(self, headers: list[_Header], keyring: verifier.Keyring) -> _Times:
-        """The times of its block and of the next one, by their receipts or else by their headers."""
+        """Returns the verified timestamps of the block and of the next, from their receipts or else from `headers`.
+
+        A timestamp is None if the server has supplied neither.
+        """
         size, ledger = self.checkpoint.tree_size, ledger_id(self.checkpoint.origin)
 
         def time_of(text: str | None, height: int) -> datetime | None:
@@ -110,27 +120,32 @@ def _read_header(fields: Fields) -> _Header:
 
 
 def leave_time_open(prover: Prover, proved: bool, word: str = "time") -> None:
-    """A caller who has asked for a proof gets an error instead."""
+    """Records in the verdict that a block's time is unproved, or raises an `UnprovedError` if `proved` is set."""
     if proved:
         raise UnprovedError("the server does not show the headers that prove the time of a block: upgrade the server")
     prover.verdict.unproved.add(word)
 
 
 class Moment:
-    """The state that a read is about, shown to exist and compared with the question."""
+    """The snapshot that a verified read uses, proved to exist and checked against the requested point in time."""
 
     def __init__(self, prover: Prover, table: str, asked: Asked, used: list[Ledger], *, proved: bool = False) -> None:
-        """`used` hold the answer. With `proved`, a time must be proved, and the present of several gets heights."""
+        """Resolves `asked` to block heights, querying the server if necessary.
+
+        `used` are the ledgers that the read accesses. With `proved`, a requested time must be proved, and a read of the
+        present from several ledgers is pinned to heights too.
+        """
         self.heights: dict[str, int] = {}
-        """By ledger id, in the order of the shards. Empty for the present, as each proof shows it."""
-        self._times: list[datetime | None] = []  # Of each ledger's block, once the server was asked.
+        """The snapshot's heights by ledger id, in shard order. Empty if the read is not pinned to heights."""
+        self._times: list[datetime | None] = []  # The time of each ledger's last block, once fetched.
         self._proved = proved
         self._prover = prover
         self._table = table
         self._asked = asked
         self._used = used
         self._all = prover.trust.ledgers()
-        self._late_ids: list[str] | None = []  # None if the server is too old to name them.
+        # The ids of transactions with late writes. None if the server is too old to list them.
+        self._late_ids: list[str] | None = []
         if len(asked.heights) == len(used) == 1:
             self._check_exists(used, asked.heights)
         elif asked.heights and len(asked.heights) != len(self._all):
@@ -143,22 +158,22 @@ class Moment:
 
     @property
     def parameter(self) -> str | None:
-        """As the routes without proofs take it. A system table is in one ledger."""
+        """The heights as the parameter `at` of a read without proofs. A system table needs only the first ledger's."""
         heights = tuple(self.heights.values())
         return Asked(heights[:1] if self._table.startswith("_") else heights).parameter
 
     @property
     def query(self) -> dict[str, object]:
-        """For a route that reads entries without proofs."""
+        """The query parameters that select this snapshot in a read without proofs."""
         as_it_was = self._asked.since_expired and self.heights
         return self._asked.query | {"at": self.dated(self._asked.expiry_time()) if as_it_was else self.parameter}
 
     def dated(self, time: datetime) -> str:
-        """The heights, with the time that judges expiry."""
+        """Returns `HEIGHTS@MICROS`: the heights, with the time against which the server should check expiry."""
         return f"{self.parameter}@{max(0, to_micros(time))}"
 
     def with_heights(self) -> "Moment":
-        """Also the present of one ledger gets a height."""
+        """Pins a read of the present to the latest heights, if it has none yet. Returns this object."""
         if not self.heights:
             self._ask()
             if not self.heights:
@@ -167,14 +182,14 @@ class Moment:
         return self
 
     def timestamp(self) -> datetime | None:
-        """The time of the newest block of some heights. None unless the server shows their headers."""
+        """Returns the time of the snapshot's newest block, or None unless every ledger's header is proved."""
         if not self._times and len(self._all) == 1:
             self._ask()
         shown = [time for time in self._times if time]
         return max(shown) if len(shown) == len(self._all) else None
 
     def includes(self, entry: Entry) -> bool:
-        """Whether an entry that has a receipt belongs to this state."""
+        """Returns whether an entry, verified by its receipt, was written within this snapshot."""
         if entry.ledger_id is None or entry.height is None or entry.timestamp is None:
             return False
         if entry.height <= self.heights.get(entry.ledger_id, entry.height):
@@ -183,7 +198,7 @@ class Moment:
 
     @cached_property
     def late(self) -> list[verifier.Placed]:
-        """The writes of transactions that are committed within the cut, and that their shards finish after it."""
+        """The late writes: those of transactions that committed within the snapshot, but that a shard applied later."""
         if self._late_ids is None:
             raise UnprovedError("this server cannot name the transactions that end after a cut: upgrade the server")
         entries = []
@@ -207,7 +222,8 @@ class Moment:
         try:
             self._prover.trust.caught_up(self._all, self._prove)
         except RefusedError as error:
-            if error.reason == "NO_SUCH_MOMENT":  # A ledger that has lost blocks is worse than a wrong question.
+            # Check first whether the ledger has lost blocks, which is more serious than an invalid `at`.
+            if error.reason == "NO_SUCH_MOMENT":
                 self._prover.check_silent(self._used)
             if not lacks_route(error):
                 raise
@@ -215,7 +231,7 @@ class Moment:
                 self._ask_older_server()
 
     def _ask_older_server(self) -> None:
-        """It proves no time, so a listing names the heights."""
+        """Resolves the snapshot on a server without `ledger/moment`. An unverified scan maps a time to heights."""
 
         def read(page: Fields) -> tuple[int, ...]:
             sharded = len(self._all) > 1
@@ -263,7 +279,7 @@ class Moment:
         require(height < shown.checkpoint.tree_size, f"block {height} is not within the checkpoint")
         if asked.time:
             slack = SHARD_SLACK if len(self._all) > 1 else timedelta(0)
-            block, following = times  # Block times never go back, so these two enclose the time.
+            block, following = times  # Block times never decrease, so these two must bracket the requested time.
             require(not block or block <= asked.time or height == 0, f"block {height} is later than the time")
             require(not following or following + slack > asked.time, f"block {height + 1} is not later than the time")
         elif asked.heights:

@@ -1,4 +1,4 @@
-"""Proves the entries of a scan by the receipts that come with its pages."""
+"""Verifies the entries of a scan with the receipts that are embedded in its pages."""
 
 import json
 import re
@@ -14,17 +14,17 @@ from .errors import SignatureError, StaleCheckpointError
 
 Listed = tuple[Entry, Served | None]
 
-# A receipt contains no nested object, so the first brace outside a string ends it.
+# Matches a page's `receipt` field. A receipt has no nested object, so the first brace outside a string ends it.
 _RECEIPT = re.compile(r'"receipt"\s*:\s*(\{[^"{}\\]*(?:"[^"\\]*(?:\\.[^"\\]*)*"[^"{}\\]*)*\})')
 
 
 def parse_page(body: bytes) -> Fields:
-    """Turns each receipt into a string, so that the strict parser and the caller get its original text."""
+    """Parses a page, but keeps each receipt as its original text, which the strict parser and the caller need."""
     return Fields.of_success(_RECEIPT.sub(lambda found: '"receipt":' + json.dumps(found[1]), body.decode()).encode())
 
 
 class PageReceipts:
-    """One verified scan. A receipt that is absent, stale or lacks signatures is fetched by itself.
+    """Verifies the entries of one scan. A receipt that is missing, stale or lacks signatures is fetched separately.
 
     So is the receipt of an erasable value, because the value may be erased before the iterator reaches it.
     """
@@ -35,7 +35,7 @@ class PageReceipts:
         self._cosigned = self._erasable = False
 
     def begin_page(self) -> dict[str, object]:
-        """Notes the checkpoints that the receipts of the next page must reach, and returns its parameters."""
+        """Returns the next page's query parameters, and records the checkpoints that its receipts must be as new as."""
         self._before = {ledger: ledger.floor() for ledger in self._prover.trust.holders(self._wanted.table)}
         kind = "cosigned" if self._cosigned or self._prover.trust.signatures > 1 else "true"
         return self._wanted.parameters() | {"keys_only": True, "_receipts": None if self._erasable else kind}

@@ -1,4 +1,4 @@
-"""Connects the verifier with `cryptography` and with the client's types. Nothing here needs a server."""
+"""Adapts the standalone verifier to the `cryptography` package and to the client's types. It sends no requests."""
 
 import functools
 import os
@@ -16,11 +16,14 @@ from .errors import UnprovedError
 
 Signer = str | os.PathLike[str]
 Keys = Signer | Iterable[Signer]
-"""Verifier keys as a text or as the `Path` of a file, or several of these, of which each is one signer.
-A key list names all signers, and stands alone."""
+"""The ledger's public keys: a string, the `Path` of a file, or an iterable of these with one item for each signer.
+
+A key list (the output of `blockdb-cli key list`) names all signers, and cannot be combined with other keys.
+"""
 
 
-# Many answers have the same checkpoint. A failure is not kept, so only a signer can put something here.
+# Cache successful checks, because many responses share a checkpoint. A failure raises and is not cached, so only valid
+# signatures can fill the cache.
 @functools.lru_cache(maxsize=1024)
 def _check_signature(public_key: bytes, message: bytes, signature: bytes) -> None:
     Ed25519PublicKey.from_public_bytes(public_key).verify(signature, message)
@@ -35,7 +38,7 @@ def signature_holds(public_key: bytes, message: bytes, signature: bytes) -> bool
 
 
 def read_signers(keys: Keys) -> list[list[str]]:
-    """The keys of each signer. In a single text, each paragraph is a signer."""
+    """Returns the public keys grouped by signer. In a single string or file, each paragraph is one signer."""
 
     def text_of(signer: Signer) -> str:
         text = signer if isinstance(signer, str) else verifier.saved_text(Path(signer).read_bytes())
@@ -51,7 +54,7 @@ def read_signers(keys: Keys) -> list[list[str]]:
 
 
 def ledger_id(name: str) -> str:
-    """The ledger of an origin or of a verifier key."""
+    """Returns the ledger id contained in a checkpoint's origin or in a public key."""
     return name.split("+")[0][-32:]
 
 
@@ -70,7 +73,7 @@ def keyring_of(signers: list[list[str]], threshold: int) -> verifier.Keyring:
 
 @contextmanager
 def proving(what: str, evidence: str) -> Iterator[None]:
-    """Turns a refusal of the verifier into the client's exception."""
+    """Converts the verifier's `Refused` exception within the `with` block to an `UnprovedError`."""
     try:
         yield
     except verifier.Refused as refused:
@@ -111,15 +114,16 @@ def verify_receipt(
     stamp_ca: os.PathLike[str] | None = None,
     consistency: str | bytes | None = None,
 ) -> Entry:
-    """Checks a saved receipt without a server, and returns the entry that it proves.
+    """Verifies a saved receipt offline, and returns the entry that it proves.
 
-    Compare the table and the key with those that you expect. This function remembers no checkpoint.
+    Check that the entry has the table and key that you expect. This function remembers no checkpoint.
 
-    `witnesses` demands cosignatures. It is a tlog-policy or a list of keys, as a text or as the `Path` of a file.
-    `stamp_ca` demands a time stamp under a root certificate of that PEM file. The program `openssl` checks it.
-
-    If a key list has ended the key that signed, `consistency` must be the output of `blockdb-cli prove-consistency
-    --from RECEIPT --to KEY_LIST`.
+    Args:
+        witnesses: Requires cosignatures. It is a C2SP tlog-policy or a list of witness keys, as a string or a `Path`.
+        stamp_ca: Requires a trusted timestamp that chains to a root certificate in this PEM file. The program `openssl`
+            checks it.
+        consistency: The output of `blockdb-cli prove-consistency --from RECEIPT --to KEY_LIST`. It is needed if `keys`
+            is a key list in which the receipt's signing key is retired.
     """
     policy = None if witnesses is None else read_policy(witnesses)
     text = verifier.saved_json(receipt if isinstance(receipt, str) else verifier.saved_text(receipt))

@@ -1,4 +1,4 @@
-"""Proves entries by their receipts, and transactions by their bundles."""
+"""Verifies entries by their receipts, and transactions by their bundles."""
 
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
@@ -17,7 +17,7 @@ from .errors import ErasedError, Error, ForbiddenError, UnprovedError
 
 
 class Prover:
-    """Fetches and checks the evidence of one call, and fills in its verdict."""
+    """Fetches and verifies the proofs for one client call, and fills in that call's verdict."""
 
     def __init__(self, trust: Trust, verdict: Verdict | None = None) -> None:
         self.trust = trust
@@ -25,7 +25,7 @@ class Prover:
         self._heard: set[Ledger] = set()
 
     def accept(self, ledger: Ledger, checkpoint: Checkpoint, before: Checkpoint | None = None) -> None:
-        """Remembers the checkpoint of evidence that has passed all other checks."""
+        """Checks a proof's checkpoint against the remembered one, and remembers it. Call after all other checks."""
         ledger.remember(checkpoint, before)
         self.rests_on(ledger, checkpoint)
 
@@ -35,7 +35,10 @@ class Prover:
         self.verdict.keys.update(key.text for key in keys if checkpoint.lines_of(key.name, key.key_id))
 
     def check_silent(self, ledgers: Iterable[Ledger]) -> None:
-        """Checks the ledgers that have given no evidence. Keys that a rewind has lost must not pass for absent."""
+        """Verifies the latest checkpoint of each given ledger from which this call has received no proof.
+
+        Otherwise, keys that were lost in a rollback of the ledger would merely look absent.
+        """
         for ledger in ledgers:
             if ledger not in self._heard:
                 self.rests_on(ledger, ledger.newest())
@@ -45,9 +48,9 @@ class Prover:
     def receipt(
         self, table: str, key: bytes, sequence: int | None = None, system: Ledger | None = None
     ) -> Receipt | None:
-        """The receipt with this number, or the one that the server calls the newest. None if it says there is none.
+        """Fetches and verifies a key's receipt for `sequence`, or for the revision that the server calls the newest.
 
-        `system` says whose system table is meant.
+        Returns None if the server reports no such revision. For a system table, `system` selects the ledger.
         """
         ledger = system or self.trust.holder(table, key)
 
@@ -79,12 +82,15 @@ class Prover:
         return receipt
 
     def entry(self, table: str, key: bytes, sequence: int | None = None) -> Entry | None:
-        """Like `receipt`, as an entry."""
+        """Fetches and verifies a key's receipt, and returns its entry. None if the server reports none."""
         receipt = self.receipt(table, key, sequence)
         return None if receipt is None else self._entry_of(receipt)
 
     def listed(self, ledger: Ledger, shown: Entry, served: Served, before: Checkpoint | None) -> Entry:
-        """Like `entry`, for a receipt that came with a page. `before` was the floor when the page was requested."""
+        """Verifies a receipt that was embedded in a page, and returns the entry that it proves.
+
+        `before` is the result of `Ledger.floor` from when the page was requested.
+        """
         receipt = self._checked(ledger, served, shown.table, shown.key, shown.sequence)
         self.accept(ledger, receipt.checkpoint, before)
         return self._entry_of(receipt)
@@ -93,7 +99,10 @@ class Prover:
         return self.explained(to_entry(receipt.placed, receipt.value, receipt.text), receipt.entry)
 
     def explained(self, entry: Entry, leaf: verifier.Entry) -> Entry:
-        """If a proved put lacks its value, this finds out whether the ledger records an erasure."""
+        """Returns the entry, with `erasure_sequence` set if its value is missing and the ledger proves an erasure.
+
+        A value that is missing without a proved erasure is recorded in the verdict as "withheld".
+        """
         if entry.state != "withheld":
             return entry
         erasure = self.erasure(entry) if leaf.salt_length else None  # Only a value with a salt can be erased.
@@ -103,16 +112,19 @@ class Prover:
         return replace(entry, erasure_sequence=erasure.sequence)
 
     def erasure(self, entry: Entry) -> Entry | None:
-        """The entry of `_erasures` that has erased a value, if the server shows one."""
+        """Returns the verified `_erasures` entry that erased an entry's value. None if the server shows none."""
         key = (entry.sequence or 0).to_bytes(8, "big")
-        with suppress(ForbiddenError):  # A reader gets this for an erasure that does not exist.
+        with suppress(ForbiddenError):  # The reader role gets a 403 if the erasure does not exist.
             found = self.receipt("_erasures", key, system=self.trust.ledger(entry.ledger_id or ""))
             if found and found.entry.kind == 1:
                 return to_entry(found.placed, found.value, found.text)
         return None
 
     def endorsed(self, plain: Entry, policy: verifier.Policy | None, roots: str | None) -> Entry:
-        """The same entry under a checkpoint with cosignatures or a stamp. That may be older than the remembered one."""
+        """Verifies an entry again, under a checkpoint that has witness cosignatures or a trusted timestamp.
+
+        That checkpoint may be older than the remembered one.
+        """
         ledger = self.trust.holder(plain.table, plain.key)
         query = {
             "witnessed": policy is not None,
@@ -127,7 +139,10 @@ class Prover:
         return self._entry_of(receipt)
 
     def confirm(self, shown: Entry) -> Entry:
-        """Replaces an entry that the server has shown by the proved one. Its value may be erased by now."""
+        """Returns the verified version of an entry that the server sent without proof, or raises if the two conflict.
+
+        The verified entry may lack the value, which can have been erased meanwhile.
+        """
         what = f"entry {shown.sequence} of key {shown.key[:100]!r} in table {shown.table!r}"
         entry = self.entry(shown.table, shown.key, shown.sequence)
         if entry is None:
@@ -160,16 +175,16 @@ class Prover:
             self.trust.ledger(checkpoint.origin).check_signed(checkpoint, evidence)
 
     def accept_parts(self, parts: list[Part], evidence: str) -> None:
-        """Checks that valid parts have each key in its shard, and remembers their checkpoints."""
+        """Checks that each key in a bundle's verified parts is in the right shard, and remembers their checkpoints."""
         for header, _, entry in (placed for part in parts for placed in part.placed):
             if not entry.table.startswith("_") and self.trust.holder(entry.table, entry.key).id != header.ledger_id:
                 raise UnprovedError(f"ledger {header.ledger_id} has proved a key of another shard", evidence)
-        for part in parts:  # A commit is final, so an older checkpoint of the same history will do.
+        for part in parts:  # A commit is final, so an older checkpoint of the same history suffices.
             self.accept(self.trust.ledger(part.header.ledger_id), part.checkpoint)
 
 
 def checkpoints_in(parts: Any) -> list[Checkpoint]:
-    """The checkpoints of parts that are not checked yet."""
+    """Extracts the checkpoints from the JSON of a bundle's parts, without verifying them."""
     try:
         return [Checkpoint(part["outcome"]["checkpoint"]) for part in parts or ()]
     except (KeyError, TypeError):
@@ -181,12 +196,15 @@ def unproved(message: str, entry: Entry) -> UnprovedError:
 
 
 def exists(entry: Entry, time: datetime | None = None) -> bool:
-    """Whether a revision gives its key a value. Without a time, the client's clock judges expiry."""
+    """Returns whether a revision is neither a deletion nor expired at `time`, which defaults to the client's clock."""
     return not entry.deleted and (entry.expires_at is None or entry.expires_at > (time or now()))
 
 
 def as_answer(entry: Entry | None, time: datetime | None = None) -> Entry | None:
-    """What a get answers if this proved entry is the newest one of its key."""
+    """Returns the result of a get whose key has this verified entry as its newest revision.
+
+    The result is None if the entry is a deletion or has expired. Raises if the value is erased or withheld.
+    """
     if entry is None or not exists(entry, time):
         return None
     if entry.value is None:
@@ -209,7 +227,7 @@ def without_value(entry: Entry) -> Error:
 
 @contextmanager
 def only_proved_erasures() -> Iterator[None]:
-    """Around a verified get, whose `ErasedError` must come from a receipt and never from a status."""
+    """Guards a verified get: an `ErasedError` based on an HTTP status, not on a receipt, becomes an `UnprovedError`."""
     try:
         yield
     except ErasedError as error:
@@ -219,7 +237,7 @@ def only_proved_erasures() -> Iterator[None]:
 
 
 def in_order(entries: Iterable[Entry], *, reverse: bool = False) -> Iterator[Entry]:
-    """The proved rows of a scan, which must have each key once and in its place."""
+    """Yields the verified entries of a scan, and raises if a key is repeated or out of order."""
     previous = None
     for entry in entries:
         if previous is not None and (entry.key >= previous if reverse else entry.key <= previous):

@@ -1,4 +1,7 @@
-"""Plain and verified reads. In a verified one, the server's answer only brings receipts, or says which to fetch."""
+"""Unverified reads, and reads that are verified by receipts.
+
+A verified read uses the server's listing only to obtain receipts, or to determine which receipts to fetch.
+"""
 
 from collections.abc import Callable, Iterable, Iterator
 from itertools import starmap
@@ -18,6 +21,8 @@ T = TypeVar("T")
 
 
 class PlainReads:
+    """Reads without verification. Warnings, recording gaps and the next cursor are recorded in `paging`."""
+
     def __init__(
         self,
         transport: Transport,
@@ -35,7 +40,7 @@ class PlainReads:
     def _call(
         self, request: Request, read: Callable[[Fields], T], parse: Callable[[bytes], Fields] = Fields.of_success
     ) -> T:
-        """Also keeps the notes of the answer, or those that come with the absence of a key."""
+        """Sends a request, and records the warnings and recording gaps of its response, even of a 404 response."""
 
         def read_with_notes(body: bytes) -> tuple[T, tuple[str, ...], tuple[str, ...]]:
             answer = parse(body)
@@ -94,7 +99,8 @@ class PlainReads:
             return revisions, page.optional("cursor", str)
 
         def fetch(cursor: str | None) -> EntriesAndCursor:
-            # This cursor is only a position, so it needs no trust.
+            # A history cursor holds only a position and no point in time, so an untrusted one needs no special
+            # handling.
             request = about_key("history", table, key, cursor=cursor, limit=page_size, reverse=reverse)
             if cursor:
                 return self._call(request, read)
@@ -104,7 +110,7 @@ class PlainReads:
 
 
 class VerifiedRead:
-    """One call. Each entry of its answer is built from a receipt, and compared with the question."""
+    """One verified read. Each entry of its result is built from a receipt, and checked against the query."""
 
     def __init__(self, prover: Prover, table: str, asked: Asked, paging: Paging, on_gaps: OnGaps | None = None) -> None:
         self._prover = prover
@@ -181,7 +187,7 @@ class VerifiedRead:
             if entry.sequence is None or (previous is not None and (entry.sequence - previous) * step <= 0):
                 raise unproved(f"the server lists entry {entry.sequence} twice, or out of order", entry)
             previous = entry.sequence
-            if moment.includes(entry):  # The route knows no moment.
+            if moment.includes(entry):  # The history route has no `at`, so filter here.
                 yield entry
             elif not reverse:
                 break
@@ -189,7 +195,10 @@ class VerifiedRead:
 
 
 def erased_in(listing: Iterable[Entry], key: bytes) -> Entry:
-    """The refusal of a get proves no erasure. A listing that begins at the key names the entry, whose receipt tells."""
+    """Returns the entry of a key that a get reported as erased, from a listing that starts at that key.
+
+    The get's error response proves nothing. The listing identifies the entry, whose receipt can then be verified.
+    """
     first = next(iter(listing), None)
     if first is None or first.key != key:
         raise UnprovedError(f"the server says that the value of {key[:100]!r} was erased, and names no entry")

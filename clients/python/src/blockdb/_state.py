@@ -1,4 +1,4 @@
-"""Reads of proved tables, which also prove that nothing is missing.
+"""Reads that are verified by state proofs, which also show that a result is complete and current.
 
 See docs/internals/LEDGER.md, section State proofs.
 """
@@ -30,7 +30,10 @@ TAILS_MAX = 64
 
 @dataclass
 class _Present:
-    """A read of the present: when it began, how many blocks it showed, and whether a call is replacing it."""
+    """The last read of a table's current state, cached for gets with `max_age`.
+
+    It holds the read's start (`time.monotonic`), the block count that it saw, and whether a call is refreshing it.
+    """
 
     begun: float
     blocks: int
@@ -38,15 +41,19 @@ class _Present:
 
 
 class ProvedReads:
-    """Each answer about the present has the client's own writes, and all blocks of its remembered checkpoints."""
+    """Performs reads with state proofs for one client.
+
+    A read of the current state includes the client's own writes, and all blocks of its remembered checkpoints.
+    """
 
     def __init__(self, trust: Trust, fast_get: bool = False) -> None:
         self._trust = trust
-        self._fast_get = fast_get  # Whether a get accepts a tail, instead of waiting for a root.
+        self._fast_get = fast_get  # Whether a get accepts a tail instead of waiting for a new state root.
         self._lock = threading.Lock()
-        self._transactions: set[str] = set()  # Their blocks in other shards are not known yet.
-        self._presents: dict[tuple[str, str], _Present] = {}  # By table and ledger.
-        self._tails: dict[tuple[str, str], Tail] = {}  # The newest that were checked, by table and ledger.
+        # The ids of this client's transactions whose blocks in other shards are not yet known.
+        self._transactions: set[str] = set()
+        self._presents: dict[tuple[str, str], _Present] = {}  # By table name and ledger id.
+        self._tails: dict[tuple[str, str], Tail] = {}  # The latest verified tails, by table name and ledger id.
 
     def wrote(self, transaction_id: str) -> None:
         with self._lock:
@@ -57,16 +64,21 @@ class ProvedReads:
             transactions = list(self._transactions)
         for transaction in transactions:
             if len(self._trust.ledgers()) > 1:
-                Prover(self._trust).bundle(transaction)  # Now the remembered checkpoints have all its parts.
+                # Verifying the bundle advances the remembered checkpoints past all its parts.
+                Prover(self._trust).bundle(transaction)
             with self._lock:
                 self._transactions.discard(transaction)
 
     def get_within(self, prover: Prover, table: str, key: bytes, asked: Asked, age: timedelta) -> Entry | None:
-        """Now and then a call reads the present. The others demand a state at least as new, which is signed already."""
+        """Gets a key from a state that is at most `age` old.
+
+        Occasionally, a call reads the current state. The other calls accept any state that is at least as new as that
+        one, and so need not wait for a new signature.
+        """
         begun, seconds, ledger = time.monotonic(), age.total_seconds(), self._trust.holder(table, key).id
         known = self._presents.get((table, ledger))
         if known:
-            # One call renews the state after half of the age, so that the others go on meanwhile.
+            # After half of `age`, one call refreshes the cached state, while the others continue to use it.
             if begun - known.begun < (seconds if known.renewed else seconds / 2):
                 return self.get(prover, table, key, asked, known.blocks)
             known.renewed = True
@@ -84,7 +96,7 @@ class ProvedReads:
         *,
         paging: Paging | None = None,
     ) -> Entry | None:
-        """With `at_least`, any state of so many blocks will do."""
+        """Gets a key with a state proof. With `at_least`, any state that has at least that many blocks is accepted."""
         question = _question(table, "key", key)
         question.at_least = [at_least] if at_least else []
         query: dict[str, object] = {"at_least": at_least}
@@ -94,7 +106,7 @@ class ProvedReads:
         return found[0] if found else None
 
     def newest(self, prover: Prover, table: str, key: bytes, asked: Asked) -> Entry | None:
-        """The newest revision of a key, also if it is a delete or has expired."""
+        """Returns a key's newest revision, even if it is a deletion or has expired. None if the key never existed."""
         found = list(self._read(prover, _question(table, "key", key), asked, "key", {}, True))
         return found[0] if found else None
 
@@ -142,7 +154,8 @@ class ProvedReads:
         if moment.heights:
             question.at = [moment.heights[ledger.id] + 1 for ledger in ledgers]
         elif not question.at_least:
-            # The server is not told at_least. That would allow it to leave out the newer writes of other clients.
+            # Enforce at_least only in the client. Sending it would allow the server to omit newer writes of other
+            # clients.
             question.at_least = [blocks_of(ledger.floor()) for ledger in ledgers]
         late = dict(_late(prover, each) for each in moment.late if question.covers(each.entry))
         answer = StateAnswer(question, trust.keyring())
@@ -179,7 +192,11 @@ class ProvedReads:
     def _page_with_tail(
         self, prover: Prover, ledger: Ledger, request: Request, answer: StateAnswer, floor: int
     ) -> StatePage:
-        """Like _page, for the present of one key. The server need not wait for a root."""
+        """Fetches the state proof of one key's current value, and adds it to `answer`.
+
+        The proof may come with a tail (the entries since the table's last state root), so that the server need not wait
+        for a new root.
+        """
         name = answer.question.table, ledger.id
         known = self._tails.get(name)
         request = Request(request.route, {**request.query, "_tail": parameter(known)})
@@ -187,7 +204,7 @@ class ProvedReads:
             page = _page(prover, ledger, request, answer, floor, lambda text: read_page(text, known))
         except UnprovedError:
             if self._tails.pop(name, None):
-                ledger.newest()  # If the history was changed, that is the better message.
+                ledger.newest()  # If the history was rewritten, this raises a more precise error.
             raise
         if isinstance(page, TailedPage):
             with self._lock:
@@ -199,7 +216,10 @@ class ProvedReads:
 
 
 def _late(prover: Prover, late: verifier.Placed) -> tuple[Revision, tuple[Ledger, str]]:
-    """The revision of a late entry, with its ledger and its proof."""
+    """Fetches the receipt of an entry that its shard applied after the snapshot, although it committed within it.
+
+    Returns the entry's revision, paired with its ledger and its receipt's text.
+    """
     receipt = prover.receipt(late.entry.table, late.entry.key, late.sequence)
     if receipt is None:
         raise UnprovedError(f"the server has no receipt for entry {late.sequence} of a transaction")
@@ -208,7 +228,7 @@ def _late(prover: Prover, late: verifier.Placed) -> tuple[Revision, tuple[Ledger
 
 
 def _checkpoints(page: StatePage) -> list[verifier.Checkpoint]:
-    """The newest comes last."""
+    """Returns the checkpoints that a page's proof relies on, oldest first."""
     return [page.checkpoint, page.count] if isinstance(page, TailedPage) else [page.checkpoint]
 
 
@@ -220,7 +240,10 @@ def _page(
     floor: int,
     read: Callable[[str], StatePage] = StatePage,
 ) -> StatePage:
-    """Fetches the next page of a ledger, and adds it to the answer."""
+    """Fetches and verifies the next page of a ledger's state proof, and adds it to `answer`.
+
+    If the page's checkpoint has fewer than `floor` blocks, the page is fetched once more.
+    """
     trust = prover.trust
 
     def fetch(cosigned: bool) -> StatePage:
@@ -232,7 +255,7 @@ def _page(
 
     page = trust.cosigned_if_needed(fetch)
     if _checkpoints(page)[-1].tree_size < floor:
-        ledger.newest()  # This makes a replica that lags catch up, and names a server that has lost blocks.
+        ledger.newest()  # Make a lagging replica catch up, or raise if the server has lost blocks.
         page = trust.cosigned_if_needed(fetch)
     with proving("the proof of state", page.text):
         answer.add(page)
@@ -242,7 +265,7 @@ def _page(
         )
     if isinstance(page, TailedPage):
         ledger.offered.extend(growth for growth in page.growths if growth not in ledger.offered.copy())
-    # The question says how new the state must be, so an older checkpoint of the same history will do here.
+    # `answer.add` has already checked freshness, so here an older checkpoint of the same history is acceptable.
     prover.accept(ledger, _checkpoints(page)[-1])
     prover.rests_on(ledger, page.checkpoint)
     prover.verdict.heights[ledger.id] = page.at - 1

@@ -1,4 +1,7 @@
-"""The proof of a key with the entries since its root (docs/internals/LEDGER.md, section The tail)."""
+"""Verifies a key's state proof together with its tail: the table's entries since the last state root.
+
+See docs/internals/LEDGER.md, section The tail.
+"""
 
 import hashlib
 import json
@@ -14,21 +17,24 @@ FIELDS = ["version", "count", "root_path", "known_path", "receipts"]
 
 
 class Tail(NamedTuple):
-    """All entries of a table from a block to the end of a signed tree. It has no values, so a client may keep it."""
+    """A verified list of all of a table's entries from block `start` to the end of the checkpoint `signed`.
+
+    It contains no values, so a client may cache it.
+    """
 
     signed: Checkpoint
     start: int
     entries: dict[int, tuple[bytes, int]]
-    """The key and the height, by sequence."""
+    """Each entry's key and block height, by sequence number."""
 
 
 def parameter(known: Tail | None) -> str:
-    """The value of `_tail`, with which the server leaves out the entries that the client has."""
+    """Returns the value of the request parameter `_tail`, which lets the server omit the entries of the cached tail."""
     return f"{known.start}.{known.signed.tree_size}" if known else "0.0"
 
 
 def read_page(text: str, known: Tail | None) -> StatePage:
-    """Parses a page that may have a tail. `known` is the tail that the request has named."""
+    """Parses a state proof page that may have a tail. `known` is the cached tail that the request referred to."""
     fields = verifier.parse_json(text)
     return TailedPage(text, fields, known) if list(fields)[-1:] == ["tail"] else StatePage(text)
 
@@ -38,13 +44,13 @@ def _text(fields: dict[str, Any]) -> str:
 
 
 class TailedPage(StatePage):
-    """A page and its tail that have the right form. check proves the rest."""
+    """A state proof page with a tail. The constructor checks only the syntax; `check` verifies the proof."""
 
     def __init__(self, text: str, fields: dict[str, Any], known: Tail | None) -> None:
         tail = fields.pop("tail")
         super().__init__(_text(fields))
         self.evidence = self.text
-        """In a form that every checker reads: the receipt of the key's entry if the tail has one, or else the page."""
+        """The proof in a form that all verifiers accept: the key's receipt if the tail has one, otherwise the page."""
         self.text, self.known = text, known
         with verifier.reading():
             require(
@@ -58,7 +64,7 @@ class TailedPage(StatePage):
             self.count = verifier.parse_checkpoint(tail["count"])
             size, self._receipts = self.count.tree_size, tail["receipts"]
             self.growths = [Growth(self.checkpoint.tree_size, size, verifier.hashes(tail, "root_path"))]
-            """From the root's checkpoint to the count, and from the known tail if the server has used that."""
+            """Consistency proofs to `count` from the root's checkpoint and, if used, from the cached tail."""
             if tail["known_path"] is not None:
                 before = known.signed.tree_size if known else 0
                 self.growths.append(Growth(before, size, verifier.hashes(tail, "known_path")))
@@ -100,7 +106,7 @@ class TailedPage(StatePage):
         self.at, self.tail = self.count.tree_size, Tail(self.count, start, entries)
 
     def _counted(self, question: Question, start: int) -> int:
-        """The number of entries from the end of the root's confirmation to the end of the count's tree."""
+        """Checks the signed count's table and block range, and returns its number of entries from block `start` on."""
         table, size = hashlib.sha256(question.table.encode()).hexdigest(), self.count.tree_size
         line = re.fullmatch(f"count {table}" + f" {verifier.DECIMAL}" * 3 + "\n", self.count.text.split("\n", 3)[3])
         first, end, entries = map(
@@ -119,7 +125,7 @@ class TailedPage(StatePage):
         return entries
 
     def _known_entries(self, start: int) -> dict[int, tuple[bytes, int]]:
-        """The entries that the client has checked before count only in the same history."""
+        """Returns the cached tail's entries from block `start` on, if the new count is proved to extend that tail."""
         if len(self.growths) == 1:
             return {}
         unconnected = "the count does not continue the tail that was checked before"

@@ -1,4 +1,4 @@
-"""Reads and writes that take effect together or not at all."""
+"""Interactive transactions, whose reads and writes take effect atomically."""
 
 import inspect
 import secrets
@@ -50,7 +50,10 @@ P = ParamSpec("P")
 def _whole_or_nothing(
     write: "Callable[Concatenate[Transaction, P], None]",
 ) -> "Callable[Concatenate[Transaction, P], None]":
-    """The caller may catch the failure of a write. The other writes must not take effect without it."""
+    """Decorates a write method so that its failure rolls the transaction back.
+
+    The caller might catch the exception, and the other writes must not commit without the failed one.
+    """
 
     @wraps(write)
     def guarded(transaction: "Transaction", /, *arguments: P.args, **options: P.kwargs) -> None:
@@ -66,11 +69,12 @@ def _whole_or_nothing(
 
 
 class Transaction:
-    """Made by `Client.transaction`, for one thread at a time. A `with` block commits it, unless the block raises.
+    """A transaction, created by `Client.transaction`. Not thread-safe.
 
-    A write that fails ends the transaction. If the block catches that exception, the commit raises it again.
+    A `with` block commits the transaction, or rolls it back if the block raises an exception. A failed write also ends
+    the transaction. If the block catches that write's exception, the commit raises it again.
 
-    If the client has keys, it verifies what the transaction reads, except for the transaction's own writes. If it has
+    If the client has `keys`, all reads are verified, except reads of the transaction's own writes. If the client has
     `proved=True`, the transaction can only write.
     """
 
@@ -91,22 +95,24 @@ class Transaction:
         self._only_writes = proved is not None
         self._verdict = prover.verdict if prover else None
         self._check = self._writer.check(prover, author) if prover and not read_only else None
-        nonce = secrets.token_hex(8) if self._check else None  # It tells this transaction from an equal, older one.
+        # The nonce stops a server from replaying the proof of an identical, older transaction.
+        nonce = secrets.token_hex(8) if self._check else None
         query = prover.trust.trusted_keys() if prover and self._check else {}
         begin = Request("tx", query, body={"read_only": read_only, "nonce": nonce, **end_user_fields(author)})
         self.id = transport.call(begin, lambda begun: begun.required("tx_id", str))
-        """After the commit, `Client.bundle` proves the transaction with this id."""
+        """The transaction's id. After the commit, pass it to `Client.bundle` to get a proof of the transaction."""
         if nonce and not self.id.endswith(nonce):
             raise UnprovedError(f"the id of the new transaction must end with {nonce}, but is {self.id!r:.200}")
         self.result: Commit | None = None
-        """What `commit` has returned, also at the end of a `with` block."""
+        """The return value of `commit`, which is also set when a `with` block commits. None until then."""
         self._in_doubt = False
         self._route = f"tx/{escaped(self.id)}"
         self._open = True
         self._written: set[tuple[str, bytes, bytes | None]] = set()
-        self._setback: Error | None = None  # The last failure after which a new transaction may succeed.
+        self._setback: Error | None = None  # The last failure after which `transact` may retry.
         self._lost: Exception | None = None
-        self._takes_writes = not read_only  # Once a commit is sent, only the server can say that nothing is written.
+        # Cleared once a commit is sent. From then on, only the server can say that nothing was written.
+        self._takes_writes = not read_only
 
     def __enter__(self) -> "Transaction":
         return self
@@ -125,7 +131,10 @@ class Transaction:
 
     @checked
     def get(self, key: Data, *, table: str = DEFAULT, for_update: bool = False) -> Entry | None:
-        """The value of a key, or None. `for_update` locks the key until the end, so other writers wait."""
+        """Returns a key's entry, or None if the key is absent.
+
+        `for_update` locks the key until the transaction ends, so that other writers wait.
+        """
         self._check_may_read()
         raw = to_bytes(key)
         body = {"table": table, "key": raw, "encoding": "base64", "for_update": for_update}
@@ -147,7 +156,10 @@ class Transaction:
     def scan(
         self, *, table: str = DEFAULT, prefix: Data | None = None, start: Data | None = None, stop: Data | None = None
     ) -> Iterator[Entry]:
-        """Like `Client.scan`, with the transaction's own writes. The commit depends on the pages that were fetched."""
+        """Lists entries in key order like `Client.scan`, including the transaction's own writes.
+
+        Only the pages that were actually fetched count for conflict detection.
+        """
         self._check_may_read()
         shown, prover = self._listing(Range.of(table, prefix, start, stop)), self._prover()
 
@@ -178,18 +190,18 @@ class Transaction:
 
     @_whole_or_nothing
     def put(self, key: Data, value: Value, *, table: str = DEFAULT, ttl: timedelta | None = None) -> None:
-        """Puts a key at the commit."""
+        """Writes a value. The write takes effect when the transaction commits."""
         raw = value_bytes(value)
         self._write("put", Put(key, raw, table=table, ttl=ttl))
         self._written.add((table, to_bytes(key), raw))
 
     @_whole_or_nothing
     def delete(self, key: Data, *, table: str = DEFAULT) -> None:
-        """Deletes a key of a versioned table at the commit."""
+        """Deletes a key from a versioned table. The deletion takes effect when the transaction commits."""
         self._write("delete", Delete(key, table=table))
 
     def _write(self, action: str, write: Put | Delete) -> None:
-        # A write is not repeated, because its first attempt could arrive after a later write of the same key.
+        # Never retry a write: its first attempt could arrive after a later write to the same key.
         self._call(action, operation_fields(write), Repeat.UNSAFE_WRITE, bool)
         if self._check:
             self._check.sent(write)
@@ -208,9 +220,9 @@ class Transaction:
             raise self._lost from error
 
     def commit(self) -> Commit | None:
-        """Commits, and returns when that is durable. Returns None if the transaction has written nothing.
+        """Commits, and returns once the commit is durable. Returns None if the transaction wrote nothing.
 
-        After an `OutcomeUnknownError`, call this method again to ask again.
+        After an `OutcomeUnknownError`, call this method again to find out the outcome.
         """
         self._check_open()
         self._takes_writes = False
@@ -242,15 +254,15 @@ class Transaction:
             if state == "aborted":
                 message = f"the transaction was aborted: {reason}. Begin a new one"
                 raise refusal(410, Fields({"error": "TransactionEnded", "state": state, "message": message})) from None
-            raise  # An open transaction stays in doubt too, because the commit may still be on its way.
+            raise  # Even an open transaction is in doubt, because the commit request may still be in flight.
 
     def rollback(self) -> None:
-        """Ends the transaction without writing. Does nothing if it has ended."""
+        """Discards the transaction's writes, and ends it. Does nothing if the transaction has already ended."""
         self._lost = None
         self._roll_back(once=False)
 
     def _abandon(self) -> None:
-        """If this does not reach the server, the transaction's timeout frees its locks."""
+        """Makes one attempt to roll back, ignoring errors. If it fails, the server's timeout releases the locks."""
         with suppress(Error):
             if not self._transport.closed.is_set():
                 self._roll_back(once=True)
@@ -278,7 +290,10 @@ def _read_committed(fields: Fields) -> Commit | None:
 
 
 def _finished(result: T) -> T:
-    """The body of an async function or a generator has not run when it returns."""
+    """Returns the result of a transaction's function, or raises if it is an awaitable or a generator.
+
+    Such a result means that the function's body has not run yet.
+    """
     if inspect.isawaitable(result) or inspect.isgenerator(result) or inspect.isasyncgen(result):
         if inspect.iscoroutine(result):
             result.close()

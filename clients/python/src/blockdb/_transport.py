@@ -1,4 +1,4 @@
-"""Sends requests, and repeats them where that is safe and useful."""
+"""Sends HTTP requests, with failover between servers, and retries them where that is safe and may help."""
 
 import random
 import re
@@ -26,13 +26,16 @@ T = TypeVar("T")
 
 LOST = (OSError, HTTPException)
 
-WRITES_TO_FOLLOW = 32  # So many in a row must name one leader. Writes that are spread over shards hardly ever do.
-SEARCH_PAUSE = 30  # The leader may have no address here, or one that fails.
+# The number of consecutive write responses that must name the same leader before the client switches to it. Writes that
+# are spread over shards hardly ever reach that number.
+WRITES_TO_FOLLOW = 32
+# The minimum seconds between searches for the leader, whose URL may be unknown to this client or unreachable.
+SEARCH_PAUSE = 30
 NAME_TIMEOUT = 1
 
 
 class Backoff:
-    """Pauses that double from 50 ms to 2 s. Half of each is random, so that clients do not return together."""
+    """Exponential backoff from 50 ms to 2 s. Half of each pause is random jitter, so that clients spread out."""
 
     def __init__(self, seconds: float, closed: threading.Event) -> None:
         self._end = time.monotonic() + seconds
@@ -40,16 +43,17 @@ class Backoff:
         self._next = 0.05
 
     def pause(self, error: Error) -> bool:
-        """Waits before the next attempt. Returns False if there must be none."""
+        """Waits before a retry. Returns False if the retry would start too late, or if `closed` is set."""
         pause = max(self._next * random.uniform(0.5, 1), error.retry_after if isinstance(error, RefusedError) else 0)
         self._next = min(2 * self._next, 2)
         return time.monotonic() + pause <= self._end and not self._closed.wait(pause)
 
 
 class Transport:
-    """Requests go to one server until it fails, and then to the next. They also turn to the leader.
+    """Sends requests to one server until it fails, and then to the next. Thread-safe.
 
-    Servers name the leader only by its id, so credentials never go to an address that the user has not given.
+    After a series of writes, it also switches to the Raft leader. Servers name the leader only by its id, so
+    credentials are never sent to a URL that the user has not configured.
     """
 
     def __init__(
@@ -73,7 +77,7 @@ class Transport:
         self._next_search = time.monotonic()
 
     def call(self, request: Request, read: Callable[[Fields], T], *, once: bool = False) -> T:
-        """Like `send`, for an answer that reports a success in JSON."""
+        """Sends a request with retries, and passes the fields of its successful JSON response to `read`."""
         return self.send(request, lambda body: read(Fields.of_success(body)), once=once)
 
     def send(self, request: Request, read: Callable[[bytes], T], *, once: bool = False) -> T:
@@ -122,7 +126,7 @@ class Transport:
             raise MalformedAnswerError(f"{server.name} has a wrong answer to {request}: {error}") from error
 
     def stream(self, server: Server, request: Request) -> tuple[Connection, HTTPResponse]:
-        """Makes one attempt. The caller reads the answer, and gives the connection back to the pool."""
+        """Sends a request without retries. The caller reads the response, and returns the connection to the pool."""
         return self._begin(server, request, self._authorization())
 
     def _begin(self, server: Server, request: Request, authorization: str | None) -> tuple[Connection, HTTPResponse]:
@@ -150,13 +154,16 @@ class Transport:
             raise
 
     def avoid(self, failed: Server) -> None:
-        """Turns to the next server, unless another thread has already left this one."""
+        """Switches from a failed server to the next, unless another thread has already done so."""
         with self._lock:
             if self.server is failed:
                 self.server = self._servers[(self._servers.index(failed) + 1) % len(self._servers)]
 
     def _written(self, server: Server, leader: str | None) -> None:
-        """Counts the leader that an answer names. Asks the other servers for their names if it is time."""
+        """Tracks the leader that write responses name, and starts a search for it after `WRITES_TO_FOLLOW` in a row.
+
+        The search queries the other servers' node ids in background threads.
+        """
         with self._lock:
             if self.server is not server:
                 return
@@ -167,11 +174,11 @@ class Transport:
             self._next_search = time.monotonic() + SEARCH_PAUSE
         for other in self._servers:
             if other is not server:
-                with suppress(RuntimeError):  # No thread starts while the program ends.
+                with suppress(RuntimeError):  # Threads cannot start during interpreter shutdown.
                     threading.Thread(target=self._follow, args=(other, leader), daemon=True).start()
 
     def _follow(self, server: Server, leader: str) -> None:
-        """Turns to a server if it is the leader."""
+        """Queries a server's node id, and switches to that server if it is the leader."""
         with suppress(Error, *LOST):
             connection = self.pool.take(server)
             try:
@@ -192,18 +199,19 @@ class Transport:
 
 
 def _judge(error: Error, request: Request) -> tuple[bool, bool]:
-    """Whether a failed attempt may have been carried out, and whether another one may end differently."""
+    """Classifies a failed attempt. Returns whether it may have taken effect, and whether a retry may succeed."""
     if not isinstance(error, RefusedError):
         return not isinstance(error, ConnectError), not isinstance(error, TlsError)
     writes = request.repeat is not Repeat.READ
     if error.status in (500, 502, 504):
         return True, error.retry_safe if writes else error.status != 500
-    return error.foreign, is_passing(error)  # With any other status BlockDB has written nothing. A proxy cannot know.
+    # With any other status, BlockDB has written nothing. A proxy's response gives no such guarantee.
+    return error.foreign, is_passing(error)
 
 
 def _settles(error: Error, request: Request) -> bool:
-    """Whether the ledger has caused a refusal, so that no earlier attempt has written either."""
+    """Returns whether the ledger's state caused a rejection, which shows that no earlier attempt wrote either."""
     if not isinstance(error, RefusedError) or error.status not in (409, 410, 412) or is_passing(error):
         return False
-    # Without an id, this refusal may be the effect of the earlier attempt.
+    # Without a request id, a duplicate key may have been created by the earlier attempt itself.
     return request.request_id is not None or not isinstance(error, DuplicateKeyError)

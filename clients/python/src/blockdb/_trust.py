@@ -1,4 +1,4 @@
-"""What the client trusts: its keys, and the ledgers that the layout of the shards names."""
+"""The client's trusted public keys, and the ledgers (shards) that it learns from the signed shard layout."""
 
 import re
 from collections.abc import Callable, Sequence
@@ -18,12 +18,12 @@ from .errors import Error, ForbiddenError, StaleCheckpointError, UnprovedError
 T = TypeVar("T")
 
 KEY_IDS_MAX = 400
-"""More ids would make the request line too long for some proxies. The write then goes without them."""
+"""The most key ids sent with a write. Beyond that, none are sent, as some proxies reject long request lines."""
 
 
 @dataclass(frozen=True)
 class Served:
-    """A receipt that has the right form, and is not checked yet."""
+    """A parsed receipt from the server, not yet verified."""
 
     text: str
     fields: dict[str, Any]
@@ -36,7 +36,7 @@ class Served:
         return Served(text, fields, verifier.parse_checkpoint(fields["checkpoint"]))
 
     def first_keys(self) -> list[str]:
-        """If this is the layout of the shards, the first key of each."""
+        """Parses this receipt's value as the shard layout, and returns the first public key of each shard."""
         with proving("the layout of the shards", self.text):
             verifier.require((self.fields["table"], self.fields["key"]) == ("_shards", "bGF5b3V0"), "wrong key")
             value = verifier.canonical_base64(self.fields["value"], "its value")
@@ -48,14 +48,16 @@ class Served:
 
 
 class Trust:
+    """The verification state that all calls of one client share: public keys, shard layout and checkpoints."""
+
     def __init__(
         self, transport: Transport, signers: list[list[str]], threshold: int, store: MemoryStore | FileStore
     ) -> None:
         self.transport = transport
         self.given = list(dict.fromkeys(ledger_id(key) for keys in signers for key in keys))
-        """The ledgers that the keys name."""
+        """The ids of the ledgers for which the user supplied public keys."""
         self.signatures = threshold
-        """How many members shall sign the evidence in the answer to a write."""
+        """The number of members' signatures to request for the proof in a write's response."""
         self._signers = signers
         self._threshold = threshold
         self._store = store
@@ -65,14 +67,14 @@ class Trust:
         self._learned: tuple[list[Ledger], verifier.Keyring] | None = None
 
     def ledgers(self) -> list[Ledger]:
-        """In the order of their shards."""
+        """Returns the database's ledgers in shard order. The first call fetches and verifies the shard layout."""
         return self._database()[0]
 
     def keyring(self) -> verifier.Keyring:
         return self._database()[1]
 
     def trusted_keys(self) -> dict[str, str | int]:
-        """The parameters with which the server refuses a write that these keys could not verify."""
+        """Returns query parameters that make the server reject a write which the client's keys could not verify."""
         ids = sorted(key.key_id for key in self.keyring().all_keys() if not key.end)
         return {"_keys": ".".join(ids), "_threshold": self._threshold} if 0 < len(ids) <= KEY_IDS_MAX else {}
 
@@ -81,11 +83,11 @@ class Trust:
         return ledgers[verifier.shard_of(table, key, len(ledgers))]
 
     def holders(self, table: str) -> list[Ledger]:
-        """Each shard has system tables of its own. The client reads those of the first."""
+        """Returns the ledgers that store a table. Each shard has its own system tables; the client reads shard 0's."""
         return self.ledgers()[:1] if table.startswith("_") else self.ledgers()
 
     def ledger(self, name: str) -> Ledger:
-        """The ledger with this id or origin."""
+        """Returns the ledger with the given id or checkpoint origin. Raises if the database has no such ledger."""
         for ledger in self.ledgers():
             if ledger.id == name[-32:]:
                 return ledger
@@ -108,7 +110,11 @@ class Trust:
             return None
 
     def _learn(self, cosigned: bool) -> tuple[list[str], verifier.Keyring]:
-        """The layout must be in the remembered history of shard 0. Otherwise new ledgers could replace the others."""
+        """Fetches and verifies the shard layout. Returns the ledger ids in shard order, and a keyring for them.
+
+        The layout must be consistent with shard 0's remembered checkpoint. Otherwise a server could substitute new
+        ledgers for the other shards.
+        """
         layout = self._layout(cosigned)
         if layout is None:
             if len(self.given) > 1:
@@ -123,23 +129,27 @@ class Trust:
         with proving("the receipt", layout.text):
             verifier.Receipt(layout.text, self._keyring)
         first.remember(layout.checkpoint)
-        # If a key list has ended a key, the first key of another shard may be retired too.
+        # Trust the layout's keys only if no known key is retired. Otherwise another shard's first key may be retired
+        # too.
         follows = self._threshold == 1 and not any(key.end for key in self._keyring.all_keys())
         added = [[key] for key in first_keys if follows and ledger_id(key) not in self.given]
         return ids, keyring_of(self._signers + added, self._threshold)
 
     def wrote(self, commit: Commit) -> None:
-        """Raises the floor to a write that was not verified."""
+        """Records an unverified write, so that later verified reads must include it."""
         self.check_related(commit.ledger_id)
         self._own.add(commit.ledger_id, commit.height)
 
     def check_related(self, ledger: str | None) -> None:
-        """Fails if an answer without a proof comes from another database. This finds mistakes, not lies."""
+        """Raises if the ledger id in an unverified response belongs to another database.
+
+        This detects misconfiguration, not a dishonest server.
+        """
         if ledger not in self._related:
             try:
                 layout = self._layout(cosigned=False)
             except (Error, RuntimeError):
-                return  # A write that is done must not fail because this question gets no answer.
+                return  # A completed write must not fail just because this lookup fails.
             named = [ledger_id(key) for key in layout.first_keys()] if layout else []
             if not {ledger, *self.given} <= set(named):
                 raise self._another_database(f"the server's ledger is {ledger!r}")
@@ -152,10 +162,10 @@ class Trust:
         return cosigned_if_needed(self._threshold, prove)
 
     def caught_up(self, ledgers: Sequence[Ledger], prove: Callable[[bool], T]) -> T:
-        """Proves once more if the first answer is older than a remembered checkpoint."""
+        """Calls `prove`, and retries once if the server's proof is older than a remembered checkpoint."""
         try:
             return self.cosigned_if_needed(prove)
         except StaleCheckpointError:
             for ledger in ledgers:
-                ledger.newest()  # This makes a replica that lags catch up, or say that it cannot.
+                ledger.newest()  # Make a lagging replica catch up, or raise if it cannot.
             return self.cosigned_if_needed(prove)

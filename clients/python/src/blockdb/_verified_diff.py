@@ -1,4 +1,7 @@
-"""Derives the changes between two moments from receipts. The server's list, or a proof of state, says which ones."""
+"""Derives the changes between two points in time from receipts.
+
+The server's unverified list, or a state proof, determines which receipts to fetch.
+"""
 
 from collections import deque
 from collections.abc import Iterable, Iterator
@@ -26,7 +29,7 @@ _LEFT_OUT_ERROR = (
 
 
 class VerifiedDiff:
-    """One call. It begins with the proofs of its two moments."""
+    """One verified diff. The constructor resolves and verifies the snapshots at the start and end of the period."""
 
     def __init__(
         self, prover: Prover, query: DiffQuery, paging: Paging, *, proved: bool, on_gaps: OnGaps | None = None
@@ -36,14 +39,16 @@ class VerifiedDiff:
         self._field = ChangedField(query.changed_field) if query.changed_field else None
         self._paging = paging
         self._plain = PlainReads(prover.trust.transport, on_gaps, prover.verdict, self._paging)
-        self._aside = PlainReads(prover.trust.transport)  # For reads whose notes are about another period.
+        # For auxiliary reads, whose warnings concern another period and are discarded.
+        self._aside = PlainReads(prover.trust.transport)
         since = query.since or Asked(time=EPOCH)
         try:
             self._start = self._moment(since) if query.since else None
         except RefusedError as error:
             if error.reason != "NO_SUCH_MOMENT" or not since.time or since.time > now():
                 raise
-            self._start = None  # The server says that the database is younger. Each entry shows whether it is.
+            # The server claims that `since` predates the database. Each entry's timestamp is checked instead.
+            self._start = None
         self._end = self._moment(query.until)
         self._heights = self._start.heights if self._start else {}
         if any(height > self._end.heights[ledger] for ledger, height in self._heights.items()):
@@ -77,7 +82,8 @@ class VerifiedDiff:
             self._refuse_left_out()
             if hint.key <= previous:
                 raise UnprovedError(f"the server lists the key {hint.key[:100]!r} twice, or out of order")
-            for event in hint.events:  # No receipt has a name, so the list would be empty.
+            # Reject a filter by principal name: receipts have only ids, so it would match nothing.
+            for event in hint.events:
                 author, wanted = Author.parse(event.author), query.author or ""
                 if (
                     event.author_name
@@ -94,7 +100,7 @@ class VerifiedDiff:
             raise ValueError(_LEFT_OUT_ERROR)
 
     def listed(self) -> Iterator[RecordChange]:
-        """The records that the server lists."""
+        """Yields the changes that the server lists, each rebuilt from receipts. Completeness is not proved."""
         self._prover.verdict.unproved |= {"newest", "complete"} | ({"matches"} if self._query.where else set())
         for hint in self._hints(self._query):
             sequences = [hint.base_sequence, *(event.sequence for event in hint.events)]
@@ -106,11 +112,15 @@ class VerifiedDiff:
             yield change
 
     def complete(self, proved: ProvedReads) -> Iterator[RecordChange]:
-        """All records. The proved list of the second moment has the newest revision of each key, also a deletion."""
+        """Yields all changes, with a proof of completeness.
+
+        The candidates come from a state proof at the end of the period, which has the newest revision of every key,
+        including deletions.
+        """
         prover, query, end = self._prover, self._query, Asked(tuple(self._end.heights.values()))
         prover.verdict.unproved.add("erasures")
         if query.author:
-            next(self._hints(query), None)  # Only to refuse a name.
+            next(self._hints(query), None)  # Raises if the author filter is a principal's name.
         erased = {hint.key for hint in self._hints(replace(query, kinds=("erased",), author=None, changed_field=None))}
         for newest in proved.scan(prover, query.keys, end, query.page_size, with_absent=True):
             self._note_expiry(newest)
@@ -135,7 +145,7 @@ class VerifiedDiff:
             self._prover.verdict.unproved.add("author")
 
     def _derive(self, key: bytes, sequences: Iterable[int | None]) -> RecordChange | None:
-        """What the receipts of some revisions show; None if that is no change that was asked for."""
+        """Builds a record's change from the receipts of the given revisions. None if it does not match the query."""
         record = _Timeline(self._query, self._field)
         for sequence in sorted({each for each in sequences if each is not None}):
             entry = self._prover.entry(self._table, key, sequence)
@@ -158,7 +168,7 @@ class VerifiedDiff:
 
 
 class _Timeline:
-    """What happens to one record in a period. It takes the revisions in their order, and keeps only a few."""
+    """Accumulates one record's change over a period. It receives the revisions in order, and keeps only a few."""
 
     def __init__(self, query: DiffQuery, field: ChangedField | None) -> None:
         self._query, self._field = query, field
@@ -212,7 +222,8 @@ class _Timeline:
     def change(self, key: bytes) -> RecordChange | None:
         if not self._is_wanted:
             return None
-        last = self._events[-1].kind  # An erasure is the last event only if it has hit the newest value, or is alone.
+        # An erasure is the last event only if it erased the newest value, or if it is the only event.
+        last = self._events[-1].kind
         return RecordChange(
             key=key,
             kind=last if last not in ("added", "changed") else "changed" if self._before else "added",

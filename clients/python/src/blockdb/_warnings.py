@@ -1,4 +1,4 @@
-"""Tells the program why the answer to a historical read may lack something."""
+"""Warns the application when the result of a historical read may be incomplete."""
 
 import logging
 from collections.abc import Callable
@@ -21,26 +21,28 @@ _MAYBE_EXPIRED = "If records have expired since then, they are left out: with a 
 
 class ReadWarnings:
     def __init__(self, listener: Callable[[str], object] | None) -> None:
-        # The default skips repetitions, because one old break would otherwise be logged with every history.
+        # The default listener logs each message only once. Otherwise every history would log the same old recording
+        # gap.
         self._listener = lru_cache(REMEMBERED_MAX)(_LOG.warning) if listener is None else listener
 
     def of(self, table: str | None) -> Callable[[str], None]:
-        """Takes the sentences about a table, or with None about all tables."""
+        """Returns a function that reports warnings about a table, or about all tables if `table` is None."""
 
         def report(sentence: str) -> None:
             warning = sentence if table is None else f"Table {table}: {sentence}"
             try:
                 self._listener(warning)
-            except Exception:  # It could pass for a malformed answer, and the request would be repeated.
+            except Exception:  # A listener's exception could be mistaken for a malformed response, and cause a retry.
                 _LOG.exception("on_warning failed on: %s", warning)
 
         return report
 
 
 def begin_checked_state(paging: Paging, transport: Transport, table: str, key: bytes | None, asked: Asked) -> None:
-    """A verified or proved read gives the server heights in place of a time.
+    """Sets up the warnings of a verified read, which sends the server block heights instead of a time.
 
-    So the server names no breaks, and cannot know whether a record had already expired at that time.
+    Without the time, the server reports no recording gaps, so they are fetched separately. It also cannot determine
+    whether a record had already expired at that time, so its expiry warning is replaced.
     """
     paging.expiry_warning = _MAYBE_EXPIRED
     if asked.time and not paging.start:
@@ -48,7 +50,10 @@ def begin_checked_state(paging: Paging, transport: Transport, table: str, key: b
 
 
 def note_breaks(paging: Paging, transport: Transport, table: str, key: bytes | None, end: Asked) -> None:
-    """A proof has no breaks, so they need a request. Its failure becomes a warning, and does not cost the answer."""
+    """Fetches the recording gaps up to `end`, which proofs do not contain, and adds them to `paging`.
+
+    A failure of this request becomes a warning, and does not fail the read.
+    """
     request = Request("breaks", {"table": table, "encoding": "base64", "key": key, "to": end.parameter})
     try:
         paging.note(breaks=transport.call(request, read_breaks))
@@ -58,6 +63,9 @@ def note_breaks(paging: Paging, transport: Transport, table: str, key: bytes | N
 
 
 def note_if_expired(paging: Paging, absent: Entry, asked: Asked) -> None:
-    """Takes a revision that a read leaves out. A height has no proved time, so it may also have expired before it."""
+    """Warns if a revision that a historical read omits has expired only since the requested point in time.
+
+    A block height has no verified time, so in that case the warning says only that records may have expired.
+    """
     if asked.parameter and exists(absent, asked.time or EPOCH):
         paging.note([_EXPIRED if asked.time else _MAYBE_EXPIRED])

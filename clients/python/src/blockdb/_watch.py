@@ -1,4 +1,4 @@
-"""Follows new entries, across lost connections."""
+"""The change stream, which delivers new entries and reconnects after a lost connection."""
 
 import json
 import threading
@@ -15,16 +15,16 @@ from ._trust import Trust
 from ._wire import ANSWER_LENGTH_MAX, MALFORMED, Fields, Request, body_of, failure, is_passing, refusal
 from .errors import Error, MalformedAnswerError, RefusedError, UnreachableError
 
-# The server sends a heartbeat every 15 seconds. After this many without any, the connection counts as lost.
+# The seconds of silence after which the connection counts as lost. The server sends a heartbeat every 15 seconds.
 SILENCE_MAX = 45.0
 
 Event = dict[str, str]
 
 
 class Watch:
-    """An iterator over entries as they are written, each once and in the order of its ledger.
+    """An iterator over entries as they are written. Each is delivered once, in the order of its ledger.
 
-    One thread at a time may iterate. After an exception it can go on, and it has lost no entry.
+    Only one thread at a time may iterate. After an exception, iteration can continue without losing an entry.
     """
 
     def __init__(
@@ -37,9 +37,12 @@ class Watch:
         after: str | None,
     ) -> None:
         self.position = after
-        """The place after the last delivered entry. Pass it to `Client.watch` as `after`, also in another process."""
+        """The position after the last delivered entry. To resume, even in another process, pass it as `after`."""
         self.batch_end: bool | None = None
-        """Whether this watch has nothing more of the last entry's batch. The server's word; None if it gave none."""
+        """Whether the last delivered entry ends its batch, as far as this watch's filters include that batch.
+
+        The flag is not verified, and is None if the server omits it.
+        """
         self._transport = transport
         self._trust = trust
         self._wanted = wanted if key is None else Range(wanted.table, start=key, stop=key + b"\0")
@@ -52,7 +55,7 @@ class Watch:
         self._connection: Connection | None = None
         self._events: Generator[Event, None, None] | None = None
         transport.check_open()
-        # The server begins with the position. Once that is known, no later write can be missed.
+        # Wait for the server's first event, which gives the position. From then on, no write can be missed.
         if self._step():
             self._disconnect()
             raise MalformedAnswerError("the watch has begun with an entry, and not with its position")
@@ -75,11 +78,11 @@ class Watch:
         raise StopIteration
 
     def close(self) -> None:
-        """Ends the iteration. Any thread may call this."""
+        """Ends the iteration, and closes the connection. Any thread may call this method."""
         self._closed.set()
         if connection := self._connection:
             connection.interrupt()
-        if self._iterating.acquire(blocking=False):  # Otherwise the thread that iterates disconnects.
+        if self._iterating.acquire(blocking=False):  # Otherwise the iterating thread disconnects.
             self._disconnect()
             self._iterating.release()
 
@@ -87,7 +90,7 @@ class Watch:
         return self._closed.is_set() or self._transport.closed.is_set()
 
     def _step(self) -> Entry | None:
-        """Takes one event. The position moves only when nothing can fail any more."""
+        """Processes one event, and returns its entry, if any. `position` advances only after all checks have passed."""
         try:
             event = self._next_event()
             entry = self._read_entry(event) if event.get("event") == "entry" else None
@@ -116,7 +119,7 @@ class Watch:
         return entry
 
     def _next_event(self) -> Event:
-        """Connects as often as it takes. The event is empty if the watch was closed."""
+        """Returns the next event, reconnecting with backoff as needed. The event is empty if the watch was closed."""
         backoff = None
         while not self._is_closed():
             self._events = self._events or self._connect()
@@ -131,7 +134,7 @@ class Watch:
         return {}
 
     def _connect(self) -> Generator[Event, None, None]:
-        """The events of one connection. They always end with an exception."""
+        """Opens one connection, and yields its events. The generator always ends by raising an exception."""
         server, request = self._transport.server, self._request
         if self.position is not None:
             request = replace(request, query={**request.query, "from": None}, last_event_id=self.position)
@@ -161,7 +164,7 @@ class Watch:
 
 
 def _read_events(connection: Connection, response: HTTPResponse) -> Generator[Event, None, None]:
-    """Parses server-sent events. A heartbeat is an event without a name. An incomplete event is dropped."""
+    """Parses server-sent events. A heartbeat gives an event without a name. An incomplete last event is dropped."""
     event: Event = {}
     while True:
         connection.allow(SILENCE_MAX)

@@ -1,4 +1,4 @@
-"""The form of requests, answers and refusals."""
+"""The HTTP wire format: encodes requests, and parses responses and errors."""
 
 import base64
 import enum
@@ -20,12 +20,12 @@ T = TypeVar("T")
 
 JSON = "application/json"
 ANSWER_LENGTH_MAX = 64 << 20
-# What a parser raises when an answer does not follow the protocol.
+# The exceptions that parsing raises when a response does not follow the protocol.
 MALFORMED = (ValueError, ArithmeticError, RecursionError, Refused)
 
 
 class Repeat(enum.Enum):
-    """What happens if a request arrives twice."""
+    """Classifies a request for retries: a read, an idempotent write, or a write that must not arrive twice."""
 
     READ = enum.auto()
     SAFE_WRITE = enum.auto()
@@ -34,7 +34,7 @@ class Repeat(enum.Enum):
 
 @dataclass(frozen=True)
 class Request:
-    """A GET, or a POST if it has a body. Parameters and fields that are None or False are left out."""
+    """An API request: a GET, or a POST if it has a body. Parameters and fields that are None or False are omitted."""
 
     route: str
     query: Mapping[str, object] = field(default_factory=dict)
@@ -44,9 +44,9 @@ class Request:
     request_id: str | None = None
     last_event_id: str | None = None
     whole_body: bool = False
-    """Also sends the fields that are False."""
+    """Whether to send the body unfiltered, including fields that are False."""
     in_doubt: bool = False
-    """Whether an earlier call has sent this write, and its outcome is unknown."""
+    """Whether an earlier call already sent this write, with an unknown outcome."""
 
     @property
     def method(self) -> str:
@@ -66,13 +66,13 @@ class Request:
 
 
 def about_key(route: str, table: str, key: bytes, **query: object) -> Request:
-    """A request with a key in its path.
+    """Builds a request that has a record's key in its path, in base64.
 
-    A proxy may merge adjacent slashes, even escaped ones, so `_key` repeats such a key. A server of 0.3.0 ignores that
-    parameter, so the caller must still compare the key of the answer.
+    A proxy may merge adjacent slashes, even escaped ones, so a key that has some is repeated in the parameter `_key`.
+    Release 0.3.0 of the server ignores that parameter, so the caller must still check the key in the response.
     """
     copy = base64.urlsafe_b64encode(key).decode() if "//" in f"/{encoded(key)}" else None
-    # Without escapes, both copies of the longest key fit into a request.
+    # If the key is sent twice, leave the path unescaped, so that both copies of the longest key fit into a request.
     path = f"{route}/{encoded(key) if copy else escaped(key)}"
     return Request(path, {"table": table, "encoding": "base64", "_key": copy, **query})
 
@@ -86,13 +86,13 @@ def encoded(data: bytes) -> str:
 
 
 def escaped(value: object) -> str:
-    """A value in a path or a query. A dot is escaped too, because it could be read as a relative path."""
+    """Percent-encodes a value for a path or query. Dots are escaped too, as they could form a relative path segment."""
     text = encoded(value) if isinstance(value, bytes) else "true" if value is True else str(value)
     return quote(text, safe="").replace(".", "%2E")
 
 
 class Fields:
-    """A JSON object. A field that is missing or has another type raises a ValueError."""
+    """Typed access to a JSON object. A required field that is missing, or a wrong type, raises a ValueError."""
 
     def __init__(self, values: Any) -> None:
         if not isinstance(values, dict):
@@ -160,12 +160,12 @@ _BY_REASON: dict[str | None, type[errors.RefusedError]] = {
 
 
 def refusal(status: int, problem: Fields) -> errors.RefusedError:
-    """The exception for a problem that a BlockDB server has sent."""
+    """Returns the exception that corresponds to a BlockDB server's error response (problem details)."""
     code = problem.required("error", str)
     reason = problem.optional("reason", str) or problem.optional("state", str)
     kind = _BY_REASON.get(reason) or _BY_CODE.get(code, errors.RefusedError)
     error = kind(printable(f"{code} ({status}): {problem.required('message', str)}"))
-    # An unknown route usually means a wrong path in the server's address, and never that a key is absent.
+    # An unknown route usually means a wrong path in the server's URL, and never that a key is absent, so drop its code.
     error.status, error.code, error.reason = status, None if reason == "NO_SUCH_PATH" else code, reason
     first = problem.optional("operation", int)
     error.operations = tuple(problem.optional("operations", list) or ([] if first is None else [first]))
@@ -177,7 +177,10 @@ def refusal(status: int, problem: Fields) -> errors.RefusedError:
 
 
 def failure(response: HTTPResponse, body: bytes, server: str) -> errors.Error:
-    """The exception for an answer that is no success. Only a problem of exactly BlockDB's form is BlockDB's."""
+    """Returns the exception for an unsuccessful response.
+
+    An error response that does not have exactly BlockDB's format is attributed to another program, such as a proxy.
+    """
     status = response.status
     foreign = f"{server} does not answer as BlockDB (status {status}): {body[:200]!r}"
     if status < 400:
@@ -200,13 +203,13 @@ def failure(response: HTTPResponse, body: bytes, server: str) -> errors.Error:
 
 
 def is_passing(error: errors.RefusedError) -> bool:
-    """Whether the server, or a proxy before it, cannot answer now but may soon."""
+    """Returns whether an error from the server or a proxy is transient, so that a retry may succeed."""
     passing = error.status in (408, 429, 502, 503, 504) or (error.foreign and error.status > 504)
     return passing or error.reason == "TRANSACTION_BUSY"
 
 
 def unless_absent(read: Callable[[], T]) -> T | None:
-    """None if BlockDB says that the key does not exist. With a reason, its 404 is about something else."""
+    """Calls `read`, and returns None if the server reports the key as absent. A 404 with a reason is raised instead."""
     try:
         return read()
     except errors.NotFoundError as error:
@@ -216,5 +219,5 @@ def unless_absent(read: Callable[[], T]) -> T | None:
 
 
 def lacks_route(error: errors.RefusedError) -> bool:
-    """Whether BlockDB itself says that it lacks a route, as an older release does."""
+    """Returns whether the error is a BlockDB server's report that it lacks the route, as older releases do."""
     return not error.foreign and (error.reason == "NO_SUCH_PATH" or error.status == 405)

@@ -1,4 +1,4 @@
-"""Sends writes so that they are safe to repeat."""
+"""Sends writes in such a way that retrying them is safe."""
 
 import re
 import secrets
@@ -26,15 +26,20 @@ from .errors import (
 
 
 class Writer:
-    """Puts to write-once tables are safe by themselves. Other writes get a request id, which costs a ledger entry."""
+    """Sends a client's writes, adding a request id (idempotency key) where retries need one.
+
+    An id costs an extra ledger entry, so unverified, unconditional puts to write-once tables get none. They are
+    idempotent anyway.
+    """
 
     def __init__(self, transport: Transport, trust: Trust | None, proved: ProvedReads | None) -> None:
         self._transport = transport
         self._trust = trust
         self._proved = proved
-        self._ledger = trust.given[0] if trust else None  # A server of another database refuses a write that names it.
+        # Writes name this ledger id, so that a server of another database rejects them.
+        self._ledger = trust.given[0] if trust else None
         self._can_prove = False
-        self._policies = {DEFAULT: "write-once"}  # The policy of a table never changes.
+        self._policies = {DEFAULT: "write-once"}  # Cached by table name. A table's policy never changes.
         self._may_list = True
 
     def tables(self) -> list[Table]:
@@ -46,14 +51,14 @@ class Writer:
         return Request(route, {"ledger": self._ledger}, body, Repeat.SAFE_WRITE, request_id=request_id)
 
     def check(self, prover: Prover, author: Author) -> WriteCheck:
-        """Begins a verified write, once it is known that the server can prove one."""
+        """Returns the `WriteCheck` for a new verified write. The first call checks that the server can prove writes."""
         if not self._can_prove:
             check_can_prove(prover.trust)
             self._can_prove = True
         return WriteCheck(prover, author)
 
     def done(self, commit: Commit) -> None:
-        """Makes later reads at least as new as a write that was not verified."""
+        """Records an unverified write, so that later verified reads include it (read-your-writes)."""
         if self._proved and commit.transaction_id:
             self._proved.wrote(commit.transaction_id)
         if self._trust:
@@ -76,7 +81,8 @@ class Writer:
         check = self.check(prover, author)
         for operation in operations:
             check.sent(operation)
-        sent_id = request_id or secrets.token_hex(16)  # It tells this write from an equal, older one.
+        # A fresh id stops a server from replaying the proof of an identical, older write.
+        sent_id = request_id or secrets.token_hex(16)
         return check.batch(sent_id, self._send(operations, self.request("batch", body, sent_id), request_id, check))
 
     def _send(
@@ -92,7 +98,7 @@ class Writer:
             raise
 
     def _needs_id(self, operations: Sequence[Put | Delete]) -> bool:
-        # A condition that held may fail when the write is repeated, because of the write itself.
+        # Such writes need an id, because the first attempt can itself make the condition of a retry fail.
         if any(isinstance(op, Delete) or op.ttl or op.if_absent or op.if_sequence is not None for op in operations):
             return True
         tables = {operation.table for operation in operations}
@@ -106,7 +112,11 @@ class Writer:
         return any(self._policies.get(table) != "write-once" for table in tables)
 
     def _would_be_recognized(self, operations: Sequence[Put | Delete], duplicate: DuplicateKeyError) -> bool:
-        """A caller who may read gets the first commit of a repeated put. For others, their own put is a duplicate."""
+        """Returns whether the caller may read the duplicate key, which shows that the duplicate is not its own put.
+
+        If the caller has read permission, the server responds to a repeated put with the original commit. Otherwise it
+        rejects the caller's own earlier attempt as a duplicate.
+        """
         refused = next((op for at, op in enumerate(operations) if at in duplicate.operations), operations[0])
         try:
             with suppress(NotFoundError, ErasedError):

@@ -1,4 +1,7 @@
-"""Proves that the ledger has a write as it was sent (docs/internals/LEDGER.md, section Evidence of a write)."""
+"""Verifies that the ledger contains a write exactly as it was sent.
+
+The step numbers are those of docs/internals/LEDGER.md, section Evidence of a write.
+"""
 
 import json
 import time
@@ -22,15 +25,16 @@ from .errors import Error, OutcomeUnknownError, RefusedError, SignatureError, Un
 
 ROUTE = "ledger/written"
 ALL_SIGNATURES = 64
-PATH_MAX = 64  # No valid consistency proof has more hashes.
-# A lifetime begins by the clock of the member that gets the write, and its block has the time of the leader.
+PATH_MAX = 64  # The maximum number of hashes in a valid consistency proof.
+# The allowed deviation of an entry's expiry time. A TTL starts by the clock of the member that receives the write, but
+# the block's timestamp comes from the leader's clock.
 LIFETIME_TOLERANCE = timedelta(seconds=60)
 
 Name = tuple[str, bytes]
 
 
 def check_can_prove(trust: Trust) -> None:
-    """Finds out before a write what would stop its proof in any case: an old server, or another database."""
+    """Raises, before anything is written, if the server is too old for verified writes, or has another database."""
     try:
         trust.transport.call(Request(ROUTE, body={}), bool)
     except RefusedError as error:
@@ -41,7 +45,10 @@ def check_can_prove(trust: Trust) -> None:
 
 
 class _UndeclaredTableError(UnprovedError):
-    """The ledger has no rules of a table, so nothing proves that an equal value is as good as a new entry."""
+    """The table was never explicitly created, so no receipt proves that it is write-once.
+
+    An existing equal value therefore does not prove the put.
+    """
 
 
 @dataclass(frozen=True)
@@ -49,12 +56,15 @@ class _Sent:
     value: bytes | None
     ttl: timedelta | None
     optional: bool
-    """A delete of a key that the transaction has put first. It leaves no entry if the key was absent."""
+    """Whether this deletes a key whose first write in the transaction was a put.
+
+    Such a delete leaves no entry if the key was absent before the transaction.
+    """
 
 
 @dataclass(frozen=True)
 class _Evidence:
-    """The evidence of a write, not checked yet."""
+    """The server's proof of a write, parsed but not yet verified."""
 
     text: str
     parts: list[Any]
@@ -66,7 +76,8 @@ class _Evidence:
     def read(body: bytes) -> "_Evidence | None":
         if Fields.of_success(body).optional("written", dict) is None:
             return None
-        fields = Fields(json.loads(body)["written"])  # Without decimals, so that its receipts can be written again.
+        # Parse again without Decimal, so that json.dumps can serialise the receipts.
+        fields = Fields(json.loads(body)["written"])
         parts, request = fields.required("parts", list), fields.optional("request", dict)
         require(parts, "it has no part")
         checkpoints, start = checkpoints_in(parts), fields.optional("start", dict)
@@ -75,7 +86,7 @@ class _Evidence:
         return _Evidence(body.decode(), parts, request, fields.required("salts", list), checkpoints)
 
     def checked(self, keyring: verifier.Keyring) -> tuple[list[Part], Receipt]:
-        """Steps 1 and 2: the parts, and the closing entry."""
+        """Verifies the proof (steps 1 and 2). Returns its parts, and the receipt of the entry that closes the write."""
         home = Part(self.parts[0], keyring, in_bundle=False)
         if home.outcome.table != "_tx" or home.value == verifier.PLAIN_COMMIT:
             is_end = len(self.parts) == 1 and self.request is None and not home.outcome.joined
@@ -85,14 +96,14 @@ class _Evidence:
         if self.request is None:
             return parts, home.receipt
         request = Receipt(json.dumps(self.request), keyring)
-        # Equal block hashes put the request into the history that the outcome's checkpoint stands for.
+        # Comparing the block hashes shows that the request's entry is in the same history as the commit's checkpoint.
         follows = (request.header.hash, request.sequence) == (home.header.hash, home.receipt.sequence + 1)
         require(follows and home.outcome.joined, "the request does not follow the commit")
         return parts, request
 
 
 class WriteCheck:
-    """One verified batch or transaction. It is made before anything is sent."""
+    """Verifies one batch or transaction. It is created before anything is sent, and records each write."""
 
     def __init__(self, prover: Prover, author: Author) -> None:
         self._prover = prover
@@ -113,7 +124,7 @@ class WriteCheck:
             self._sent[name] = _Sent(None, None, optional=put_first)
 
     def send(self, write: Request) -> Commit:
-        """Sends the noted writes, and asks for their evidence in the answer. An older server ignores that."""
+        """Sends the write request, and requests the proof in the same response. Older servers omit the proof."""
         trust = self._prover.trust
         home = trust.holder(*next(iter(self._sent)))
 
@@ -132,13 +143,13 @@ class WriteCheck:
         if self._attached:
             try:
                 self._prover.check_signed(self._attached.checkpoints, self._attached.text)
-            except SignatureError:  # The members that sign first are others than the trusted ones.
+            except SignatureError:  # The first members to sign are not the trusted ones, so request all signatures.
                 self._prover.trust.signatures = ALL_SIGNATURES
                 return None
         return self._attached
 
     def batch(self, request_id: str, claimed: Commit) -> Commit:
-        """Proves a batch that the server has confirmed. Its answer is only a hint."""
+        """Verifies a batch that the server has acknowledged. The `claimed` commit serves only to locate the proof."""
         try:
             body = {"request_id": request_id, "ledger": claimed.ledger_id, **end_user_fields(self._author)}
             commit = self._prove(body, request_id, False)
@@ -156,7 +167,7 @@ class WriteCheck:
         return commit
 
     def transaction(self, transaction_id: str) -> Commit | None:
-        """Proves a transaction that the server has confirmed. Returns None if it leaves no entry."""
+        """Verifies a transaction that the server has acknowledged. Returns None if the transaction left no entry."""
         self._prover.verdict.unproved.add("conditions")
         try:
             return self._prove({"tx_id": transaction_id}, transaction_id, True) if self._sent else None
@@ -201,7 +212,7 @@ class WriteCheck:
         return _commit(places, own, parts[0] if parts else None, is_transaction) if places else None
 
     def _compare(self, parts: list[Part], salts: list[Any]) -> dict[Name, Placed]:
-        """Step 4: each entry is one of the writes that were sent."""
+        """Checks that each proved entry equals a write that was sent (step 4). Returns the entries by key."""
         entries = [placed for part in parts for placed in part.placed]
         require(len(salts) == len(entries), f"it has {len(salts)} salts for {len(entries)} entries")
         tolerance = LIFETIME_TOLERANCE + timedelta(seconds=time.monotonic() - self._began)
@@ -225,7 +236,10 @@ class WriteCheck:
         return own
 
     def _prove_start(self, shown: Part, transaction_id: str | None) -> None:
-        """The evidence does not show where the write begins. The bundle of a transaction does, but a batch has none."""
+        """Handles a proof that does not show where the write's entries begin (step 8).
+
+        A transaction's bundle shows that. A batch has no bundle, so the verdict records that it may have other writes.
+        """
         if transaction_id is None:
             self._prover.verdict.unproved.add("other-writes")
             return
@@ -237,7 +251,11 @@ class WriteCheck:
             raise UnprovedError("the transaction has other writes than those that were sent", text)
 
     def _prove_absent(self, table: str, key: bytes, parts: list[Part]) -> None:
-        """Step 7: an absent key that is put and then deleted gets no entry. Only a proof of state shows it absent."""
+        """Verifies a transaction's delete that left no entry (step 7).
+
+        A key that was absent, and is put and then deleted, gets no entry. Only a state proof can show that the key is
+        absent. Without one, the verdict records the delete as unproved.
+        """
         trust = self._prover.trust
         part = next((each for each in parts if each.header.ledger_id == trust.holder(table, key).id), None)
         with suppress(RefusedError):
@@ -249,7 +267,10 @@ class WriteCheck:
         self._prover.verdict.unproved.add("deletes")
 
     def _existing(self, name: Name, sent: _Sent) -> Placed:
-        """Step 6: a put adds no entry if its write-once key has the value. Elsewhere that could be an old one."""
+        """Verifies a put that added no entry because its key already has the value (step 6). Returns that entry.
+
+        The table must be write-once. In a versioned table, the equal value could be an outdated revision.
+        """
         table, key = name
         missing = f"the server proves no entry for the write of {key[:100]!r} in table {table!r}"
         receipt = self._prover.receipt(table, key) if sent.value is not None and not sent.ttl else None

@@ -1,4 +1,4 @@
-"""The exceptions of the client."""
+"""The exceptions that the client raises."""
 
 from collections.abc import Sequence
 from typing import Literal
@@ -7,44 +7,44 @@ from ._verifier import Checkpoint
 
 
 class Error(Exception):
-    """The base of all errors of the client."""
+    """The base class of the client's own exceptions."""
 
     code: str | None = None
-    """The server's name for the error, such as `DuplicateKey`. It is None if no server has named one."""
+    """The server's error code, such as `DuplicateKey`. None if no server has sent one."""
 
     retry_safe: bool = True
-    """Whether you can make the same call again without the risk of writing twice."""
+    """Whether the same call can be repeated without the risk of writing twice."""
 
     state: Literal["erased", "withheld"] | None = None
-    """Set if a verified get has proved an entry that has no value. Only "erased" is proved by the ledger."""
+    """Set if a verified get found an entry without its value. The ledger proves "erased", but not "withheld"."""
 
 
 class RefusedError(Error):
-    """The server refused the request and said why. Nothing was written."""
+    """The server rejected the request. Nothing was written."""
 
     status: int
-    """The HTTP status."""
+    """The HTTP status code."""
 
     reason: str | None = None
-    """The rule that refused the request, such as `CONDITION_FAILED`."""
+    """The specific cause of the rejection, such as `CONDITION_FAILED`, if the server gave one."""
 
     operations: Sequence[int] = ()
-    """The positions of the operations that caused the refusal of a batch."""
+    """For a rejected batch, the indexes of the operations that caused the rejection."""
 
     current_sequence: int | None = None
-    """After a failed condition, the key's newest revision. It is None if the key is absent."""
+    """After a failed condition, the sequence number of the key's newest revision. None if the key is absent."""
 
     warnings: tuple[str, ...] = ()
-    """If a key is absent from a past state: that its record has expired since."""
+    """If a historical read finds no such key: a message if the record is omitted because it has expired since."""
 
     breaks: tuple[str, ...] = ()
-    """If a historical read finds no such key: the breaks in which it may have been lost."""
+    """If a historical read finds no such key: messages about recording gaps in which its write may have been missed."""
 
     foreign: bool = False
-    """Whether another program has answered, such as a proxy. To a write, that causes an `OutcomeUnknownError`."""
+    """Whether the response came from another program, such as a proxy. A write then raises `OutcomeUnknownError`."""
 
     retry_after: float = 0.0
-    """How many seconds the server asks you to wait."""
+    """The seconds to wait before retrying, from the `Retry-After` header. 0 if there is none."""
 
 
 class UnauthorizedError(RefusedError):
@@ -52,83 +52,83 @@ class UnauthorizedError(RefusedError):
 
 
 class ForbiddenError(RefusedError):
-    """The caller lacks the right."""
+    """The caller lacks the required permission."""
 
 
 class NotFoundError(RefusedError):
-    """The key, the table or the transaction does not exist. With the reason `NO_SUCH_MOMENT`, the time or the block."""
+    """The key, table or transaction does not exist, or (reason `NO_SUCH_MOMENT`) the requested time or block."""
 
 
 class DuplicateKeyError(RefusedError):
-    """The key of a write-once table already has another value."""
+    """The key already has a different value in a write-once table."""
 
 
 class ErasedError(RefusedError):
-    """The value was erased."""
+    """The requested value was erased."""
 
 
 class ConflictError(RefusedError):
-    """A condition failed, a key stayed locked, or the transaction was aborted. Read again, and then write again."""
+    """A condition failed, a lock was not granted, or the transaction was aborted. Reread the data, then retry."""
 
 
 class UnreachableError(Error):
-    """No server answered. Nothing was written."""
+    """No server responded. Nothing was written."""
 
 
 class ConnectError(UnreachableError):
-    """The last attempt got no connection."""
+    """The last attempt could not connect to the server."""
 
 
 class TlsError(ConnectError):
-    """The TLS handshake failed, so waiting does not help."""
+    """The TLS handshake failed. Retrying will not help."""
 
 
 class MalformedAnswerError(Error):
-    """The answer does not follow the protocol, or does not fit the question."""
+    """The response does not follow the protocol, or does not match the request."""
 
 
 class OutcomeUnknownError(Error):
-    """The write may have been done, or a verified write is not proved. `__cause__` is the last failure."""
+    """The write may or may not have taken effect, or its verification failed. `__cause__` is the last failure."""
 
     retry_safe = False
 
     request_id: str | None = None
-    """Repeat the write with this id. You get its commit if it was done, and otherwise it is done now."""
+    """The id with which to retry the write. The retry returns the original commit, or else performs the write."""
 
     transaction_id: str | None = None
-    """The id of a verified transaction that is not proved."""
+    """The id of a transaction that the server acknowledged, but whose verification failed."""
 
 
 class VerificationError(Error):
-    """The server has not proved its answer."""
+    """The base class of the errors raised when the server's response fails verification."""
 
 
 class UnprovedError(VerificationError):
-    """A receipt or a checkpoint is not valid, or it proves something else."""
+    """A receipt or checkpoint is invalid, or proves something other than what was requested."""
 
     def __init__(self, message: str, evidence: str = "") -> None:
         super().__init__(message)
         self.evidence = evidence
-        """What the server sent."""
+        """The text of the proof that the server sent, or empty."""
 
 
 class SignatureError(UnprovedError):
-    """A checkpoint lacks valid signatures of your keys. The ledger's key may have been rotated."""
+    """A checkpoint lacks enough valid signatures by the trusted keys. The ledger's key may have been rotated."""
 
 
 class HistoryError(VerificationError):
-    """A signed checkpoint does not continue the remembered one. Keep the `note` of both as evidence."""
+    """A signed checkpoint does not extend the remembered one. Keep the `note` of both checkpoints as evidence."""
 
     remembered: Checkpoint
     received: Checkpoint
 
 
 class LedgerConflictError(HistoryError):
-    """The history was forked or rewound."""
+    """The ledger's history was forked or rolled back."""
 
     convicted: Sequence[str] = ()
-    """The ids of the keys that have signed two different histories of the same size."""
+    """The ids of the keys that signed two checkpoints with the same size but different roots."""
 
 
 class StaleCheckpointError(HistoryError):
-    """The server answers from the same history, but from an older state than the remembered one."""
+    """The server's checkpoint belongs to the same history as the remembered one, but is older."""

@@ -1,4 +1,4 @@
-"""Fixtures for pytest, which finds them when this package is installed."""
+"""Fixtures for pytest, which discovers them automatically when this package is installed."""
 
 import os
 import re
@@ -17,7 +17,7 @@ _START_SECONDS = 120
 
 @pytest.fixture
 def blockdb_url() -> Iterator[str]:
-    """The address of an empty server for one test: `blockdb-server` from BLOCKDB_HOME, or else from the PATH."""
+    """Starts an empty server for one test, and yields its URL. Runs `blockdb-server` from BLOCKDB_HOME or the PATH."""
     home = os.environ.get("BLOCKDB_HOME")
     program = Path(home, "bin", "blockdb-server").absolute() if home else "blockdb-server"
     command = [str(program), "--port=0", "--stop-at-eof"]
@@ -48,6 +48,6 @@ def blockdb_url() -> Iterator[str]:
 
 @pytest.fixture
 def blockdb_client(blockdb_url: str) -> Iterator[Client]:
-    """A client of the server at `blockdb_url`."""
+    """Yields a `Client` for the server at `blockdb_url`, without public keys."""
     with Client(blockdb_url) as client:
         yield client

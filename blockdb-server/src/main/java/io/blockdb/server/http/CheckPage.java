@@ -14,10 +14,11 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The page that checks evidence files and receipts. It is one file that makes no request. The server's /check and the
- * distribution's check.html have the same bytes. It is joined at the first request, so that a server starts sooner.
+ * The web page that checks evidence files and receipts in the browser. It is a single HTML file that makes no network
+ * request. The server's {@code /check} and the distribution's {@code check.html} have identical bytes. The page is
+ * assembled on first use, to shorten server startup.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class CheckPage {
     private static final String PAGES = "/io/blockdb/server/http/";
@@ -32,13 +33,16 @@ public final class CheckPage {
                     PAGES + "check/check.css"),
             PAGES + "check/check.js");
 
-    /** The directive frame-ancestors is valid only in a header. */
+    /**
+     * The page and its Content-Security-Policy header. The header adds {@code frame-ancestors}, which browsers ignore
+     * in a {@code meta} element.
+     */
     private static final StaticFile FILE =
             StaticFile.of(html(), StaticFile.HTML, TEMPLATE.policy() + "; frame-ancestors 'none'");
 
     private CheckPage() {}
 
-    /** The build calls this with the path of the file to write. */
+    /** Writes the page to the path in the first argument. The build calls this to create the distribution's copy. */
     public static void main(String[] arguments) throws IOException {
         Files.write(Path.of(arguments[0]), html());
     }

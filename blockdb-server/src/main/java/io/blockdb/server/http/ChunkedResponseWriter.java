@@ -13,50 +13,51 @@ import org.eclipse.jetty.util.thread.Scheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a response in parts. If the client reads too slowly, the connection is closed: all clients share the memory for
- * pending responses, and each byte restarts the connection's idle timeout.
+ * Writes a response body asynchronously, one chunk at a time, and closes the connection if the client reads too slowly.
+ * Pending responses use memory that all clients share, and the idle timeout does not protect it, because every byte
+ * resets that timeout.
  *
- * <p>Threading: any thread, one at a time.
+ * <p>Threading: may be used by any thread, but by only one at a time.
  */
 final class ChunkedResponseWriter extends IteratingCallback {
-    /** Bytes passed on at a time. They are copied to memory outside of the heap while they are sent. */
+    /** The maximum size in bytes of one write. Each chunk is copied to off-heap memory while it is sent. */
     static final int PART = 64 << 10;
 
-    /** Seconds within which the client must have read a part. */
+    /**
+     * The interval between progress checks. The connection is closed if the client reads no whole chunk in one
+     * interval.
+     */
     static final int PART_SECONDS = 30;
 
     /** Provides the bytes of a response, which need not be in memory all at once. */
     interface Source {
         /**
-         * The next bytes, at most this many; empty at the end.
+         * Returns up to {@code maxBytes} further bytes of the response, or an empty buffer at its end.
          *
          * @throws IOException if the response cannot be completed; the connection is then closed
          */
-        ByteBuffer next(int most) throws IOException;
+        ByteBuffer next(int maxBytes) throws IOException;
     }
 
     private final Content.Sink sink;
     private final Source source;
     private final Scheduler scheduler;
-    private final Runnable cut;
-    private final CompletableFuture<@Nullable Void> over = new CompletableFuture<>();
+    private final Runnable closeConnection;
+    private final CompletableFuture<@Nullable Void> finished = new CompletableFuture<>();
     private volatile long sent;
-    private long sentBefore;
-    private volatile Scheduler.@Nullable Task nextLook;
+    private long sentAtLastCheck;
+    private volatile Scheduler.@Nullable Task nextCheck;
 
-    /**
-     * @param cut closes the connection
-     */
-    ChunkedResponseWriter(Content.Sink sink, Source source, Scheduler scheduler, Runnable cut) {
+    ChunkedResponseWriter(Content.Sink sink, Source source, Scheduler scheduler, Runnable closeConnection) {
         this.sink = sink;
         this.source = source;
         this.scheduler = scheduler;
-        this.cut = cut;
+        this.closeConnection = closeConnection;
     }
 
     /**
-     * Sends the response of an asynchronous request. It has no time limit, but the connection is closed if the client
-     * stops reading.
+     * Starts sending the response of an asynchronous request, and removes the request timeout. The connection is still
+     * closed if the client stops reading.
      */
     static CompletableFuture<@Nullable Void> begin(Context ctx, Source source) {
         JettyAccess.liftTimeLimit(ctx);
@@ -68,38 +69,44 @@ final class ChunkedResponseWriter extends IteratingCallback {
         return new ChunkedResponseWriter(response, source, scheduler, endPoint::close).begin();
     }
 
-    /** Starts sending. The result completes when the client has everything, or the connection is lost. */
+    /**
+     * Starts sending. The returned future completes when the whole response has been written, or the connection is
+     * lost.
+     */
     CompletableFuture<@Nullable Void> begin() {
         iterate();
-        if (!over.isDone()) {
+        if (!finished.isDone()) {
             scheduleProgressCheck();
         }
-        return over;
+        return finished;
     }
 
     private void scheduleProgressCheck() {
-        sentBefore = sent;
-        nextLook = scheduler.schedule(this::checkProgress, PART_SECONDS, TimeUnit.SECONDS);
-        if (over.isDone()) {
-            end(); // It may have ended before nextLook was set.
+        sentAtLastCheck = sent;
+        nextCheck = scheduler.schedule(this::checkProgress, PART_SECONDS, TimeUnit.SECONDS);
+        if (finished.isDone()) {
+            end(); // The response may have ended before nextCheck was set.
         }
     }
 
-    /** Cancels the next check, which would otherwise keep the response in memory until then. */
+    /**
+     * Marks the response as finished, and cancels the scheduled progress check, which would keep the response in memory
+     * until it runs.
+     */
     private void end() {
-        over.complete(null);
-        Scheduler.Task next = nextLook;
+        finished.complete(null);
+        Scheduler.Task next = nextCheck;
         if (next != null) {
             next.cancel();
         }
     }
 
     private void checkProgress() {
-        if (over.isDone()) {
+        if (finished.isDone()) {
             return;
         }
-        if (sent == sentBefore) {
-            cut.run();
+        if (sent == sentAtLastCheck) {
+            closeConnection.run();
         } else {
             scheduleProgressCheck();
         }
@@ -111,7 +118,7 @@ final class ChunkedResponseWriter extends IteratingCallback {
         try {
             part = source.next(PART);
         } catch (IOException | RuntimeException e) {
-            cut.run();
+            closeConnection.run();
             return Action.SUCCEEDED;
         }
         if (!part.hasRemaining()) {
@@ -128,7 +135,9 @@ final class ChunkedResponseWriter extends IteratingCallback {
         end();
     }
 
-    /** The connection is lost, so there is nobody to inform. */
+    /**
+     * Ends the response after a failed write. The connection is lost, so the failure cannot be reported to the client.
+     */
     @Override
     protected void onCompleteFailure(Throwable cause) {
         end();

@@ -15,7 +15,7 @@ record ClientAddress(TrustedProxies proxies) implements HttpConfiguration.Custom
     public Request customize(Request request, HttpFields.Mutable responseHeaders) {
         ConnectionMetaData connection = request.getConnectionMetaData();
         if (connection.getConnector() instanceof ForwardedRequestConnector) {
-            // The member that the client has called has found the address.
+            // The member that forwarded the request has already determined the client's address.
             request.setAttribute(ATTRIBUTE, request.getHeaders().get(HttpForwarder.SOURCE));
         } else if (connection.getRemoteSocketAddress() instanceof InetSocketAddress peer) {
             request.setAttribute(ATTRIBUTE, proxies.clientAddress(peer.getAddress(), request.getHeaders()));
@@ -23,7 +23,10 @@ record ClientAddress(TrustedProxies proxies) implements HttpConfiguration.Custom
         return request;
     }
 
-    /** The client's address. A request that Jetty could not parse has only that of its connection. */
+    /**
+     * Returns the client's IP address. For a request that Jetty could not parse, this is the address of the
+     * connection's peer.
+     */
     static String of(Request request) {
         return request.getAttribute(ATTRIBUTE) instanceof String address ? address : Request.getRemoteAddr(request);
     }

@@ -16,7 +16,10 @@ public final class ContentNegotiation {
 
     private ContentNegotiation() {}
 
-    /** Whether the client names JSON explicitly. For routes that usually answer in another form. */
+    /**
+     * Returns whether the {@code Accept} header explicitly names JSON, and not just a wildcard. Used by routes whose
+     * default media type is not JSON.
+     */
     public static boolean prefersJson(Context ctx) {
         String accept = ctx.header("Accept");
         return accept != null
@@ -24,7 +27,7 @@ public final class ContentNegotiation {
                 && accept.toLowerCase(Locale.ROOT).contains("json");
     }
 
-    /** Whether the client prefers bytes to JSON. */
+    /** Returns whether the {@code Accept} header ranks {@code application/octet-stream} above JSON. */
     public static boolean prefersOctets(Context ctx) {
         String accept = ctx.header("Accept");
         return accept != null && weight(accept, OCTETS) > weight(accept, JSON);
@@ -35,31 +38,34 @@ public final class ContentNegotiation {
      *
      * @throws HttpProblem with status 406
      */
-    public static void check(Context ctx, List<String> forms) {
+    public static void check(Context ctx, List<String> mediaTypes) {
         String accept = ctx.header("Accept");
         if (accept == null || accept.isBlank()) {
             return;
         }
-        for (String form : forms) {
-            if (weight(accept, form) > 0) {
+        for (String mediaType : mediaTypes) {
+            if (weight(accept, mediaType) > 0) {
                 return;
             }
         }
         throw new HttpProblem(
                 HttpProblem.Kind.NOT_ACCEPTABLE,
-                "the response is " + String.join(" or ", forms) + ", which the request's Accept header does not allow: "
-                        + InputSanitizer.text(accept));
+                "the response is " + String.join(" or ", mediaTypes)
+                        + ", which the request's Accept header does not allow: " + InputSanitizer.text(accept));
     }
 
-    /** The weight of a media type from 0 to 1, taken from the most specific range that matches it. */
-    private static double weight(String accept, String form) {
+    /**
+     * Returns the quality value (0 to 1) that an {@code Accept} header gives a media type, taken from the most specific
+     * matching range.
+     */
+    private static double weight(String accept, String mediaType) {
         int best = -1;
         double weight = 0;
-        String type = form.substring(0, form.indexOf('/') + 1);
+        String type = mediaType.substring(0, mediaType.indexOf('/') + 1);
         for (String range : accept.toLowerCase(Locale.ROOT).split(",", -1)) {
             String[] parts = range.split(";", -1);
             String media = parts[0].strip();
-            int specific = media.equals(form) ? 2 : media.equals(type + "*") ? 1 : media.equals("*/*") ? 0 : -1;
+            int specific = media.equals(mediaType) ? 2 : media.equals(type + "*") ? 1 : media.equals("*/*") ? 0 : -1;
             if (specific > best) {
                 best = specific;
                 weight = quality(parts);

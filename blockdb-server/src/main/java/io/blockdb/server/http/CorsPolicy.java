@@ -11,21 +11,22 @@ import org.eclipse.jetty.io.EndPoint;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what web pages of other origins may do. Unless the settings name its origin, a page has only the rights of an
- * API token that it sends itself. A browser adds stored passwords and certificates to the requests of any page, and if
- * authentication is off, every page would have all rights.
+ * Enforces the CORS policy and prevents cross-site request forgery. Unless {@code server.cors_origins} lists its
+ * origin, a web page has only the permissions of an API token that the page itself sends. Otherwise any page could use
+ * the passwords and certificates that the browser adds to requests, and would have all permissions if authentication is
+ * off.
  *
- * <p>A browser asks the server before it sends an unusual request, but it sends a plain POST at once and only withholds
- * the response from the page. So changes are refused here. Reads do no harm, as long as the browser withholds the
- * response.
+ * <p>A browser sends a preflight request before a non-simple request. But it sends a simple POST at once, and only
+ * hides the response from the page. The server must therefore reject cross-origin writes itself. Reads are harmless as
+ * long as the browser hides the response.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class CorsPolicy {
     private static final String ALL = "*";
     private static final String ALLOWED = "Access-Control-Allow-Origin";
     private static final String BEARER = "Bearer ";
-    private static final Set<String> READING = Set.of("GET", "HEAD", "OPTIONS");
+    private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD", "OPTIONS");
 
     /** The header in which a browser says where a request comes from. Pages cannot change it (W3C, Fetch Metadata). */
     private static final String SITE = "Sec-Fetch-Site";
@@ -37,8 +38,8 @@ final class CorsPolicy {
     }
 
     /**
-     * Sets the headers that tell the browser whether the page may see the response. Returns whether a page of this
-     * origin may call the server at all.
+     * Sets the CORS response headers, which determine whether the browser lets the calling page read the response.
+     * Returns whether the settings allow the page's origin, by name or by wildcard.
      */
     boolean announce(Context ctx) {
         ctx.addHeader("Vary", "Origin"); // also without an Origin header: caches may serve that response to others
@@ -46,7 +47,7 @@ final class CorsPolicy {
         if (origin == null || !settings.get(ServerSettings.ENABLE_CORS)) {
             return false;
         }
-        if (isNamed(origin)) {
+        if (isListedOrigin(origin)) {
             ctx.header(ALLOWED, origin).header("Access-Control-Allow-Credentials", "true");
             return true;
         }
@@ -57,7 +58,7 @@ final class CorsPolicy {
         return false;
     }
 
-    private boolean isNamed(@Nullable String origin) {
+    private boolean isListedOrigin(@Nullable String origin) {
         return origin != null
                 && settings.get(ServerSettings.ENABLE_CORS)
                 && !origin.equals(ALL)
@@ -65,30 +66,30 @@ final class CorsPolicy {
     }
 
     /**
-     * Checks a request against the rights of the page that sent it.
+     * Checks that the web page that sent a request, if it has another origin, is allowed to send that request.
      *
-     * @param stream whether the response is a stream, which occupies a place while it is open
-     * @throws ForbiddenException if the page may not send it
+     * @param stream whether the response is a change stream, which occupies a connection while it is open
+     * @throws ForbiddenException if the page may not send the request
      */
     void check(Context ctx, Caller caller, boolean stream) {
         String page = foreignPage(ctx);
-        if (page == null || isNamed(ctx.header("Origin"))) {
+        if (page == null || isListedOrigin(ctx.header("Origin"))) {
             return;
         }
-        boolean known = caller.principal() != null;
-        if (known && showsToken(ctx)) {
+        boolean authenticated = caller.principal() != null;
+        if (authenticated && showsToken(ctx)) {
             return;
         }
-        if (known || hasCertificate(ctx)) {
+        if (authenticated || hasCertificate(ctx)) {
             throw new ForbiddenException("pages of " + page + " may not use a password or certificate stored in the"
                     + " browser: send an API token (Authorization: Bearer …), or add their origin to"
                     + " server.cors_origins");
         }
-        if (stream || !READING.contains(ctx.method().name())) {
+        if (stream || !SAFE_METHODS.contains(ctx.method().name())) {
             throw new ForbiddenException("pages of " + page + " may not call without an API token:"
                     + " add their origin to server.cors_origins to allow it (\"*\" does not)");
         }
-        ctx.removeHeader(ALLOWED); // The browser then withholds the response.
+        ctx.removeHeader(ALLOWED); // Without this header, the browser hides the response from the page.
     }
 
     private static boolean hasCertificate(Context ctx) {
@@ -97,39 +98,42 @@ final class CorsPolicy {
                 && tls.peerCertificates() != null;
     }
 
-    /** Whether a request has a token, valid or not. Browsers never add one by themselves. */
+    /** Returns whether a request has a bearer token, valid or not. Browsers never add a token automatically. */
     static boolean showsToken(Context ctx) {
         String authorization = ctx.header("Authorization");
         return authorization != null && authorization.regionMatches(true, 0, BEARER, 0, BEARER.length());
     }
 
-    /** Whether a password stored by the browser is accepted from the page that sent the request. */
+    /**
+     * Returns whether the sender of a request may use a password stored in the browser. Only pages of other origins
+     * that the settings do not list may not.
+     */
     boolean mayUsePassword(Context ctx) {
-        return foreignPage(ctx) == null || isNamed(ctx.header("Origin"));
+        return foreignPage(ctx) == null || isListedOrigin(ctx.header("Origin"));
     }
 
     /**
-     * The origin of the page that sent the request, as reported by the browser; null: it is this server's, or there is
-     * no page.
+     * Returns the origin of the page that sent a cross-origin request, for error messages. Returns null for a
+     * same-origin request, or one that no page has sent.
      */
     private static @Nullable String foreignPage(Context ctx) {
         String origin = ctx.header("Origin");
         String from = origin == null ? ctx.header("Referer") : origin;
         String site = ctx.header(SITE);
-        boolean own = site != null
+        boolean sameOrigin = site != null
                 ? site.equals("same-origin") || site.equals("none")
                 : from == null || authority(from).equalsIgnoreCase(ctx.header("Host"));
-        return own ? null : from == null ? "another site" : InputSanitizer.text(from);
+        return sameOrigin ? null : from == null ? "another site" : InputSanitizer.text(from);
     }
 
-    /** Host and port of a URL. */
-    private static String authority(String address) {
-        int scheme = address.indexOf("://");
+    /** Returns the host and port of a URL, or an empty string if it has no scheme. */
+    private static String authority(String url) {
+        int scheme = url.indexOf("://");
         if (scheme < 0) {
             return "";
         }
         int from = scheme + 3;
-        int path = address.indexOf('/', from);
-        return address.substring(from, path < 0 ? address.length() : path);
+        int path = url.indexOf('/', from);
+        return url.substring(from, path < 0 ? url.length() : path);
     }
 }

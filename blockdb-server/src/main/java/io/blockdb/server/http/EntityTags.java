@@ -3,8 +3,8 @@ package io.blockdb.server.http;
 import io.javalin.http.Context;
 
 /**
- * Handles entity tags. A tag identifies one representation of a resource, so that a client that already has it need not
- * load it again.
+ * Implements ETags and {@code If-None-Match} for reads, so that a client need not download a representation that it has
+ * cached.
  */
 public final class EntityTags {
     private static final String HEADER = "ETag";
@@ -12,19 +12,19 @@ public final class EntityTags {
     private EntityTags() {}
 
     /**
-     * Sets the tag of the response, and compares it with the tags that the client sent (RFC 9110, 13.1.2).
+     * Sets the response's ETag, and compares it with the request's {@code If-None-Match} header (RFC 9110, 13.1.2).
      *
-     * @param tag a weak tag
-     * @return whether the client already has the representation; the response is then 304
+     * @param tag a weak ETag
+     * @return whether the client already has this representation; the caller must then respond with 304
      */
     public static boolean isKnown(Context ctx, String tag) {
         ctx.header(HEADER, tag);
-        String asked = ctx.header("If-None-Match");
-        if (asked == null) {
+        String clientTags = ctx.header("If-None-Match");
+        if (clientTags == null) {
             return false;
         }
         String compressed = compressed(tag);
-        for (String one : asked.split(",", -1)) {
+        for (String one : clientTags.split(",", -1)) {
             String stripped = one.strip();
             if (stripped.equals("*") || isSame(stripped, tag)) {
                 return true;
@@ -37,12 +37,15 @@ public final class EntityTags {
         return false;
     }
 
-    /** The weak comparison of RFC 9110, 8.8.3.2. */
-    private static boolean isSame(String asked, String tag) {
-        return asked.equals(tag) || asked.equals(tag.substring(2));
+    /** Compares a client's ETag with a weak ETag of the server, ignoring the {@code W/} prefix (RFC 9110, 8.8.3.2). */
+    private static boolean isSame(String clientTag, String tag) {
+        return clientTag.equals(tag) || clientTag.equals(tag.substring(2));
     }
 
-    /** Changes the tag for a compressed response, which is a representation of its own. */
+    /**
+     * Appends {@code :gzip} to the response's ETag, if it has one, because a compressed response is a different
+     * representation.
+     */
     static void compress(Context ctx) {
         String tag = JettyAccess.responseHeader(ctx, HEADER);
         if (tag != null) {

@@ -30,16 +30,17 @@ import org.eclipse.jetty.server.Response;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that takes the {@link FastPathHandler}, as handlers see it. It keeps the response to itself until that is
- * sent, so a handler that has run out of time cannot change the next response of the connection.
+ * Implements Javalin's {@link Context} directly on a Jetty request, for the routes that {@link FastPathHandler} serves.
+ * It buffers the status, headers and body until they are sent, so that a handler that has timed out cannot modify the
+ * connection's next response.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe. Only one thread at a time may use an instance.
  */
 final class FastPathContext implements Context {
     final Request request;
     final HttpFields.Mutable headers = HttpFields.build();
 
-    /** Whether the server's time limit applies. */
+    /** Whether the request timeout ({@code server.request_timeout}) applies to this request. */
     volatile boolean limited = true;
 
     private final Response response;
@@ -57,7 +58,10 @@ final class FastPathContext implements Context {
         headers.put(HttpHeader.CONTENT_TYPE, "text/plain"); // as in Javalin
     }
 
-    /** The response with its status and headers. */
+    /**
+     * Copies the buffered status and headers to Jetty's response, unless it is already committed, and returns that
+     * response.
+     */
     Response begin() {
         if (!response.isCommitted()) {
             response.setStatus(status);
@@ -66,7 +70,7 @@ final class FastPathContext implements Context {
         return response;
     }
 
-    /** What the last step wants to wait for, or null. */
+    /** Returns and clears the supplier that a handler has passed to {@link #future}; null if there is none. */
     @Nullable
     Supplier<? extends CompletableFuture<?>> takeFuture() {
         Supplier<? extends CompletableFuture<?>> taken = future;
@@ -86,7 +90,10 @@ final class FastPathContext implements Context {
         return request.getHttpURI().getPath();
     }
 
-    /** The only parameter is a key, which {@link KeyPath} takes from the path. */
+    /**
+     * Returns an empty map. The only path parameter of a fast-path route is a record's key, which {@link KeyPath}
+     * extracts.
+     */
     @Override
     public Map<String, String> pathParamMap() {
         return Map.of();
@@ -189,89 +196,89 @@ final class FastPathContext implements Context {
         future = next;
     }
 
-    // ---- What only Javalin has.
+    // ---- Unsupported: these methods need Javalin's router or the servlet layer.
 
-    private UnsupportedOperationException missing() {
+    private UnsupportedOperationException unsupported() {
         return new UnsupportedOperationException(path() + " is served without Javalin: see FastPathHandler");
     }
 
     @Override
     public HttpServletRequest req() {
-        throw missing();
+        throw unsupported();
     }
 
     @Override
     public HttpServletResponse res() {
-        throw missing();
+        throw unsupported();
     }
 
     @Override
     public Endpoints endpoints() {
-        throw missing();
+        throw unsupported();
     }
 
     @Override
     public Endpoint endpoint() {
-        throw missing();
+        throw unsupported();
     }
 
     @Override
     public <T> T appData(Key<T> key) {
-        throw missing();
+        throw unsupported();
     }
 
     @Override
     public JsonMapper jsonMapper() {
-        throw missing();
+        throw unsupported();
     }
 
     @Override
     public <T> T with(Class<? extends ContextPlugin<?, T>> plugin) {
-        throw missing();
+        throw unsupported();
     }
 
     @Override
     public MultipartConfig multipartConfig() {
-        throw missing();
+        throw unsupported();
     }
 
     @Override
     public boolean strictContentTypes() {
-        throw missing();
+        throw unsupported();
     }
 
     @Override
     public String pathParam(String name) {
-        throw missing();
+        throw unsupported();
     }
 
     @Override
     public ServletOutputStream outputStream() {
-        throw missing();
+        throw unsupported();
     }
 
     @Override
     public Context minSizeForCompression(int size) {
-        throw missing();
+        throw unsupported();
     }
 
     @Override
     public void redirect(String location, HttpStatus code) {
-        throw missing();
+        throw unsupported();
     }
 
     @Override
     public void writeJsonStream(Stream<?> values) {
-        throw missing();
+        throw unsupported();
     }
 
     @Override
     public Context skipRemainingHandlers() {
-        throw missing();
+        throw unsupported();
     }
 
     @Override
     public Set<RouteRole> routeRoles() {
-        throw missing();
+        throw unsupported();
     }
 }

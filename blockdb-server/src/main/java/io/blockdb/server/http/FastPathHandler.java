@@ -20,10 +20,11 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves put, get, batch and their proofs without the servlet layer and Javalin's router. It has no rules of its own:
- * it runs the steps of {@link HttpRouter} and the route's handler on a {@link FastPathContext}.
+ * A Jetty handler that serves put, get, batch and their proofs directly, bypassing the servlet layer and Javalin's
+ * router for speed. It runs the same {@link HttpRouter} steps and route handlers as Javalin does, but on a
+ * {@link FastPathContext}.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class FastPathHandler extends org.eclipse.jetty.server.Handler.Wrapper {
     private static final String KEY = "<key>";
@@ -36,29 +37,37 @@ final class FastPathHandler extends org.eclipse.jetty.server.Handler.Wrapper {
             "/api/v1/ledger/written",
             "/api/v1/ledger/checkpoint",
             "/api/v1/ledger/consistency");
-    private static final long LOOK_MILLIS = 100;
+    private static final long TIMEOUT_CHECK_MILLIS = 100;
 
     private final HttpRouter routes;
-    private final List<FastRoute> ways;
+    private final List<FastRoute> fastRoutes;
     private final long timeoutMillis;
     private final Executor threads;
     private final Set<Exchange> waiting = ConcurrentHashMap.newKeySet();
-    private final AtomicBoolean looking = new AtomicBoolean();
+    private final AtomicBoolean checkScheduled = new AtomicBoolean();
 
-    /** @param path the whole path, or what precedes the key */
+    /**
+     * A route that bypasses Javalin.
+     *
+     * @param path the whole path or, if the route ends with a key, the prefix before the key
+     */
     private record FastRoute(Route route, String path, Handler handler) {
-        boolean matches(String method, String asked) {
+        boolean matches(String method, String requestPath) {
             return route.method().name().equals(method)
-                    && (path.endsWith("/") ? asked.startsWith(path) : asked.equals(path));
+                    && (path.endsWith("/") ? requestPath.startsWith(path) : requestPath.equals(path));
         }
     }
 
-    /** @param timeoutMillis how long a request may wait for its futures */
+    /**
+     * Creates a handler for the fast-path routes among {@code routes}.
+     *
+     * @param timeoutMillis how long a request may wait for asynchronous results
+     */
     FastPathHandler(HttpRouter routes, long timeoutMillis, Executor threads) {
         this.routes = routes;
         this.timeoutMillis = timeoutMillis;
         this.threads = threads;
-        this.ways = routes.all().stream()
+        this.fastRoutes = routes.all().stream()
                 .filter(route -> TEMPLATES.contains(route.template()))
                 .map(route -> new FastRoute(route, route.template().replace(KEY, ""), route.negotiated()))
                 .toList();
@@ -67,8 +76,8 @@ final class FastPathHandler extends org.eclipse.jetty.server.Handler.Wrapper {
     @Override
     public boolean handle(Request request, Response response, Callback callback) throws Exception {
         String path = String.valueOf(request.getHttpURI().getPath());
-        for (FastRoute fastRoute : ways) {
-            if (fastRoute.matches(request.getMethod(), path) && isUsual(request)) {
+        for (FastRoute fastRoute : fastRoutes) {
+            if (fastRoute.matches(request.getMethod(), path) && canTakeFastPath(request)) {
                 Exchange exchange =
                         new Exchange(new FastPathContext(fastRoute.route.method(), request, response), callback);
                 exchange.run(ctx -> {
@@ -82,8 +91,11 @@ final class FastPathHandler extends org.eclipse.jetty.server.Handler.Wrapper {
         return super.handle(request, response, callback);
     }
 
-    /** Javalin lets one header change the method, and decodes the query with the charset of the body. */
-    private static boolean isUsual(Request request) {
+    /**
+     * Returns whether a request can take the fast path. Two rare cases are left to Javalin: a header that overrides the
+     * method, and a body charset other than UTF-8, which Javalin also uses to decode the query.
+     */
+    private static boolean canTakeFastPath(Request request) {
         String type = request.getHeaders().get(HttpHeader.CONTENT_TYPE);
         int parameters = type == null ? -1 : type.indexOf(';');
         return !request.getHeaders().contains("X-HTTP-Method-Override")
@@ -95,12 +107,15 @@ final class FastPathHandler extends org.eclipse.jetty.server.Handler.Wrapper {
                                 .equals("charset=utf-8"));
     }
 
-    /** Looks after the time limits of all requests together, and only while some wait. */
+    /**
+     * Schedules one timer that checks all waiting requests for timeouts, unless it is already scheduled. The timer
+     * repeats only while requests are waiting.
+     */
     private void scheduleTimeoutCheck() {
-        if (!looking.get() && !looking.getAndSet(true)) {
-            CompletableFuture.delayedExecutor(LOOK_MILLIS, TimeUnit.MILLISECONDS, threads)
+        if (!checkScheduled.get() && !checkScheduled.getAndSet(true)) {
+            CompletableFuture.delayedExecutor(TIMEOUT_CHECK_MILLIS, TimeUnit.MILLISECONDS, threads)
                     .execute(() -> {
-                        looking.set(false);
+                        checkScheduled.set(false);
                         waiting.forEach(Exchange::checkTimeout);
                         if (!waiting.isEmpty()) {
                             scheduleTimeoutCheck();
@@ -109,14 +124,17 @@ final class FastPathHandler extends org.eclipse.jetty.server.Handler.Wrapper {
         }
     }
 
-    /** One request. Its steps follow one another: the handler, the futures that it asks for, and the delivery. */
+    /**
+     * The processing of one request. It runs the handler, awaits each future that the handler registers, and then sends
+     * the response.
+     */
     private final class Exchange {
         private final FastPathContext ctx;
         private final Callback callback;
         private boolean handled;
         private volatile long waitingSince;
         private volatile @Nullable CompletableFuture<?> awaited;
-        private volatile boolean late;
+        private volatile boolean timedOut;
 
         Exchange(FastPathContext ctx, Callback callback) {
             this.ctx = ctx;
@@ -146,7 +164,7 @@ final class FastPathHandler extends org.eclipse.jetty.server.Handler.Wrapper {
             CompletableFuture<?> unused = future.whenComplete((done, failure) -> {
                 waiting.remove(this);
                 if (failure == null) {
-                    run(same -> {}); // It may have asked for another future.
+                    run(same -> {}); // The continuation may have registered another future.
                 } else {
                     proceed(failure);
                 }
@@ -157,7 +175,7 @@ final class FastPathHandler extends org.eclipse.jetty.server.Handler.Wrapper {
             try {
                 if (failure != null) {
                     Supplier<?> unused = ctx.takeFuture();
-                    if (late) {
+                    if (timedOut) {
                         ProblemMapper.answerLate(ctx, timeoutMillis);
                     } else {
                         routes.answer(failure, ctx);
@@ -176,12 +194,13 @@ final class FastPathHandler extends org.eclipse.jetty.server.Handler.Wrapper {
             }
         }
 
-        /** What {@link HttpResponseSender} has left is short. */
+        /**
+         * Ends the response, writing any body that {@link HttpResponseSender} has not streamed. Such a body is short.
+         */
         private void send() throws IOException {
-            InputStream rest = ctx.resultInputStream();
-            ctx.request
-                    .consumeAvailable(); // If more of the body is to come, the response says that the connection ends.
-            ctx.begin().write(true, ByteBuffer.wrap(rest == null ? new byte[0] : rest.readAllBytes()), callback);
+            InputStream body = ctx.resultInputStream();
+            ctx.request.consumeAvailable(); // Discards unread input. If more is to come, Jetty adds Connection: close.
+            ctx.begin().write(true, ByteBuffer.wrap(body == null ? new byte[0] : body.readAllBytes()), callback);
         }
 
         void checkTimeout() {
@@ -189,7 +208,7 @@ final class FastPathHandler extends org.eclipse.jetty.server.Handler.Wrapper {
             if (future != null
                     && ctx.limited
                     && System.nanoTime() - waitingSince > TimeUnit.MILLISECONDS.toNanos(timeoutMillis)) {
-                late = true;
+                timedOut = true;
                 future.cancel(true);
             }
         }

@@ -20,41 +20,45 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the number of connections that live feeds may take. Some are kept for other requests, and no address may take
- * all.
+ * Limits the connections used by change streams (feeds). Some connections are reserved for other requests, and each
+ * client address has its own limit.
  *
- * <p>Thousands of feeds can be requested within a second, for example after a restart. So a feed takes its place before
- * the request is processed, and a feed without a place is refused immediately. The others wait in a queue, and only a
- * few threads open them. The remaining threads serve other requests, such as health checks.
+ * <p>Thousands of change streams can be requested within a second, for example after a restart. Each request therefore
+ * acquires a permit before any other processing, and is rejected immediately if none is free. Admitted requests are
+ * queued, and only a few threads open their streams. The other threads remain free for other requests, such as health
+ * checks.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class FeedConnectionLimiter {
-    private static final String PLACE = "io.blockdb.feed-place";
-    /** One connection in this many is kept for other requests. */
-    private static final int PART_LEFT = 10;
+    private static final String PERMIT_ATTRIBUTE = "io.blockdb.feed-place";
+    /**
+     * The maximum number of connections, divided by this number, is reserved for requests other than change streams.
+     */
+    private static final int RESERVED_DIVISOR = 10;
 
     private static final int RETRY_AFTER_SECONDS = 5;
 
-    private final int most;
+    private final int maxStreams;
     private final RequestLimits limits;
-    private final AtomicInteger taken = new AtomicInteger();
+    private final AtomicInteger openStreams = new AtomicInteger();
     private final LongAdder refused = new LongAdder();
 
     FeedConnectionLimiter(int connectionsMax, RequestLimits limits) {
-        this.most = Math.max(1, connectionsMax - (connectionsMax + PART_LEFT - 1) / PART_LEFT);
+        this.maxStreams = Math.max(1, connectionsMax - (connectionsMax + RESERVED_DIVISOR - 1) / RESERVED_DIVISOR);
         this.limits = limits;
     }
 
-    /** How many feeds were refused because there were too many. */
+    /** Returns how many change streams have been rejected because a limit was reached. */
     long refused() {
         return refused.sum();
     }
 
     /**
-     * Handles requests for feeds as described above, and passes on all others.
+     * Returns a Jetty handler that acquires a permit for each change stream request, and queues the request. Other
+     * requests pass straight through.
      *
-     * @param openings runs the tasks that open feeds
+     * @param openings the executor that opens the streams
      */
     Handler.Singleton handler(Executor openings) {
         return new Handler.Wrapper() {
@@ -63,8 +67,8 @@ public final class FeedConnectionLimiter {
                 if (!HttpMethod.GET.is(request.getMethod()) || !TablePaths.isFeed(Request.getPathInContext(request))) {
                     return super.handle(request, response, callback);
                 }
-                HttpProblem problem = take(request);
-                // A page of another origin can read a refusal only with the headers that Routes adds.
+                HttpProblem problem = tryAcquirePermit(request);
+                // A cross-origin page can read a rejection only with the CORS headers, which HttpRouter adds.
                 if (problem == null || request.getHeaders().contains(HttpHeader.ORIGIN)) {
                     openings.execute(() -> open(request, response, callback));
                 } else {
@@ -86,35 +90,38 @@ public final class FeedConnectionLimiter {
         };
     }
 
-    /** Makes {@link #check(Context)} use this object for the request. */
+    /** Attaches this limiter to a request, for the static methods {@link #check(Context)} and {@link #refuse}. */
     void offer(Context ctx) {
         ctx.attribute(FeedConnectionLimiter.class.getName(), this);
     }
 
     /**
-     * Checks that a request has a place for a feed, or takes one.
+     * Acquires a change stream permit for a request, unless the request already has one.
      *
-     * @throws HttpProblem if no place is free
+     * @throws HttpProblem with status 429 if no permit is free
      */
     public static void check(Context ctx) {
-        HttpProblem problem = of(ctx).take(ServletContextRequest.getServletContextRequest(ctx.req()));
+        HttpProblem problem = of(ctx).tryAcquirePermit(ServletContextRequest.getServletContextRequest(ctx.req()));
         if (problem != null) {
             throw refuse(ctx, problem.text());
         }
     }
 
-    /** Gives back the place of a request, if it has one. */
+    /** Releases the request's change stream permit, if it has one. */
     static void release(Context ctx) {
         release(ServletContextRequest.getServletContextRequest(ctx.req()));
     }
 
     private static void release(Request request) {
-        if (request.getAttribute(PLACE) instanceof Permit permit) {
+        if (request.getAttribute(PERMIT_ATTRIBUTE) instanceof Permit permit) {
             permit.release();
         }
     }
 
-    /** The refusal of a feed because there are too many. */
+    /**
+     * Counts a change stream that is rejected because of a limit, and returns the 429 error to throw. The connection is
+     * closed after the response.
+     */
     public static HttpProblem refuse(Context ctx, String message) {
         ctx.header("Connection", "close");
         of(ctx).countRefusal(ServletContextRequest.getServletContextRequest(ctx.req()));
@@ -122,8 +129,9 @@ public final class FeedConnectionLimiter {
     }
 
     /**
-     * Counts a refusal. The connection is closed after the response, because it takes a place too: a client that opens
-     * this many does not close them by itself, and Jetty would wait for that.
+     * Counts a rejected change stream, and closes its connection after the response. The connection counts against the
+     * connection limit, and Jetty would wait for the client to close it, which a client with this many connections
+     * tends not to do.
      */
     private void countRefusal(Request request) {
         refused.increment();
@@ -132,20 +140,23 @@ public final class FeedConnectionLimiter {
     }
 
     private static FeedConnectionLimiter of(Context ctx) {
-        FeedConnectionLimiter places = ctx.attribute(FeedConnectionLimiter.class.getName());
-        if (places == null) {
+        FeedConnectionLimiter limiter = ctx.attribute(FeedConnectionLimiter.class.getName());
+        if (limiter == null) {
             throw new IllegalStateException("FeedPlaces was not offered to " + ctx.path());
         }
-        return places;
+        return limiter;
     }
 
     private static HttpProblem tooMany(String message) {
         return new HttpProblem(HttpProblem.Kind.RATE_LIMITED, message).retryAfter(RETRY_AFTER_SECONDS);
     }
 
-    /** Takes a place until the request is over, unless it has one. Returns null, or why there is none. */
-    private @Nullable HttpProblem take(Request request) {
-        if (request.getAttribute(PLACE) != null) {
+    /**
+     * Acquires a permit that lasts until the request completes, unless the request already has one. Returns null on
+     * success, and otherwise the error to respond with.
+     */
+    private @Nullable HttpProblem tryAcquirePermit(Request request) {
+        if (request.getAttribute(PERMIT_ATTRIBUTE) != null) {
             return null;
         }
         Permit permit;
@@ -154,30 +165,30 @@ public final class FeedConnectionLimiter {
         } catch (StoreException e) {
             return tooMany(String.valueOf(e.getMessage()));
         }
-        if (taken.incrementAndGet() > most) {
+        if (openStreams.incrementAndGet() > maxStreams) {
             permit.release();
-            return tooMany("there are already " + most
+            return tooMany("there are already " + maxStreams
                     + " change streams, and the remaining connections are reserved for other requests"
                     + " (server.max_connections)");
         }
-        request.setAttribute(PLACE, permit);
+        request.setAttribute(PERMIT_ATTRIBUTE, permit);
         Request.addCompletionListener(request, failure -> permit.release());
         return null;
     }
 
-    /** The place of one feed. */
+    /** The permit for one open change stream. Releasing it is idempotent. */
     private final class Permit {
-        private final Runnable end;
+        private final Runnable releaseAddressPermit;
         private final AtomicBoolean released = new AtomicBoolean();
 
-        Permit(Runnable end) {
-            this.end = end;
+        Permit(Runnable releaseAddressPermit) {
+            this.releaseAddressPermit = releaseAddressPermit;
         }
 
         void release() {
             if (!released.getAndSet(true)) {
-                taken.decrementAndGet();
-                end.run();
+                openStreams.decrementAndGet();
+                releaseAddressPermit.run();
             }
         }
     }

@@ -25,22 +25,26 @@ import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.util.BufferUtil;
 
 /**
- * The connector in memory for the requests that other members pass on. They fetch a long response in parts. Meanwhile
- * the rest waits as it does for a slow client, so it counts against the memory budget and is not copied.
+ * An in-memory Jetty connector that serves HTTP requests forwarded by other cluster members. The forwarding member
+ * fetches a long response in chunks (parts). The unsent remainder waits in the server, as it would for a slow client,
+ * so it counts against the memory budget and is not copied.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class ForwardedRequestConnector extends LocalConnector implements LedgerRequestForwarder.Http {
-    /** The header of a member that fetches parts. Members of 0.2.0 and older need the whole response at once. */
+    /**
+     * The request header by which the forwarding member declares that it can fetch a response in chunks. Releases up to
+     * 0.2.0 omit it, and need the whole response at once.
+     */
     static final String IN_PARTS = "X-BlockDB-Parts: true";
 
-    /** Begins the header with the id of a response that has more parts. */
+    /** The start of the response header that announces further chunks. Its value is the id with which to fetch them. */
     static final String REST = "X-BlockDB-Rest: ";
 
-    /** A part takes no further write once it has this size. */
-    private static final int PART = 2 * ChunkedResponseWriter.PART;
+    /** The size in bytes at which a response chunk is full. The last write may exceed it. */
+    private static final int CHUNK_BYTES = 2 * ChunkedResponseWriter.PART;
 
-    /** The rest of a response is dropped if nobody fetches a part for this long. */
+    /** The remainder of a response is discarded if no chunk is fetched for this long. */
     private static final long ABANDONED_MILLIS = 10_000;
 
     private final Map<String, Exchange> unfinished = new ConcurrentHashMap<>();
@@ -57,9 +61,9 @@ final class ForwardedRequestConnector extends LocalConnector implements LedgerRe
         }
         Exchange exchange = open(request);
         Part first = exchange.next();
-        // HTTP/1.0 has no chunks, so the body is all that follows the headers.
+        // HTTP/1.0 has no chunked transfer encoding, so the body is everything after the headers.
         ByteBuffer response = ByteBuffer.wrap(first.bytes());
-        List<String> head = head(response);
+        List<String> head = readHead(response);
         int status = Integer.parseInt(head.remove(0).split(" ", -1)[1]);
         if (status == HttpProblem.Kind.NOT_READY.status()) {
             exchange.close();
@@ -90,8 +94,8 @@ final class ForwardedRequestConnector extends LocalConnector implements LedgerRe
     }
 
     private Exchange open(byte[] request) {
-        boolean inParts = head(ByteBuffer.wrap(request)).contains(IN_PARTS);
-        Exchange exchange = new Exchange(inParts ? PART : Integer.MAX_VALUE);
+        boolean inParts = readHead(ByteBuffer.wrap(request)).contains(IN_PARTS);
+        Exchange exchange = new Exchange(inParts ? CHUNK_BYTES : Integer.MAX_VALUE);
         unfinished.put(exchange.id, exchange);
         Connection connection = getDefaultConnectionFactory().newConnection(this, exchange);
         exchange.setConnection(connection);
@@ -102,16 +106,16 @@ final class ForwardedRequestConnector extends LocalConnector implements LedgerRe
         return exchange;
     }
 
-    /** Reads the lines before the body. */
-    private static List<String> head(ByteBuffer message) {
+    /** Consumes and returns the start line and header lines of an HTTP message. */
+    private static List<String> readHead(ByteBuffer message) {
         List<String> lines = new ArrayList<>();
-        for (String line; !(line = line(message)).isEmpty(); ) {
+        for (String line; !(line = readLine(message)).isEmpty(); ) {
             lines.add(line);
         }
         return lines;
     }
 
-    private static String line(ByteBuffer message) {
+    private static String readLine(ByteBuffer message) {
         StringBuilder line = new StringBuilder();
         for (byte next; (next = message.get()) != '\n'; ) {
             line.append((char) (next & 0xff));
@@ -119,7 +123,7 @@ final class ForwardedRequestConnector extends LocalConnector implements LedgerRe
         return line.toString().strip();
     }
 
-    /** The connection of one request. */
+    /** The in-memory connection for one forwarded request. It buffers the response one chunk at a time. */
     private final class Exchange extends LocalEndPoint {
         private final String id = UUID.randomUUID().toString();
         private final int partSize;
@@ -127,15 +131,18 @@ final class ForwardedRequestConnector extends LocalConnector implements LedgerRe
         @GuardedBy("this")
         private ChunkedBytes part = new ChunkedBytes();
 
-        /** Whether a write waits until the part is taken. */
+        /** Whether a write is blocked until the current chunk has been fetched. */
         @GuardedBy("this")
         private boolean full;
 
-        /** Whether nothing more will be written. */
+        /** Whether the output was shut down or the connection closed, so that nothing more will be written. */
         @GuardedBy("this")
         private boolean ended;
 
-        /** Whether all of the response was written. A connection that is only closed has lost the end. */
+        /**
+         * Whether the whole response was written. If the connection was closed without this being set, the response is
+         * truncated.
+         */
         @GuardedBy("this")
         private boolean complete;
 
@@ -145,7 +152,9 @@ final class ForwardedRequestConnector extends LocalConnector implements LedgerRe
             this.partSize = partSize;
         }
 
-        /** Waits for the next part. The connection stays open only if another one follows. */
+        /**
+         * Waits for the next chunk of the response and returns it. Closes the connection unless another chunk follows.
+         */
         Part next() throws IOException {
             boolean more = false;
             try {
@@ -168,13 +177,13 @@ final class ForwardedRequestConnector extends LocalConnector implements LedgerRe
         }
 
         private synchronized Part await() throws InterruptedException, OutcomeUnknownException {
-            long end = System.nanoTime() + LedgerRequestForwarder.WORK_PATIENCE.toNanos();
+            long deadline = System.nanoTime() + LedgerRequestForwarder.WORK_PATIENCE.toNanos();
             while (!full && !complete) {
-                long left = end - System.nanoTime();
-                if (ended || left <= 0) {
+                long remainingNanos = deadline - System.nanoTime();
+                if (ended || remainingNanos <= 0) {
                     throw new OutcomeUnknownException("the member did not finish its answer", null);
                 }
-                TimeUnit.NANOSECONDS.timedWait(this, left);
+                TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
             }
             Part taken = new Part(part.toByteArray(), !full);
             part = new ChunkedBytes();

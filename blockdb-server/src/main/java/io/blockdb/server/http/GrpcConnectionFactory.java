@@ -24,28 +24,39 @@ import org.eclipse.jetty.server.HttpConfiguration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands a connection to gRPC if the client begins it with the preface of HTTP/2. The routes stay on HTTP/1.1, because
- * only there can a path hold any key. So a client that merely offers HTTP/2 does not get it.
+ * Hands a connection to the gRPC server if the client begins with the HTTP/2 connection preface (prior knowledge). An
+ * offer to upgrade to HTTP/2 is ignored. The HTTP routes must stay on HTTP/1.1, because only there can a path contain
+ * an arbitrary key.
  */
 final class GrpcConnectionFactory extends AbstractHTTP2ServerConnectionFactory implements ConnectionFactory.Upgrading {
     private static final int STREAMS_MAX = 1_000;
 
-    /** Each call keeps its headers, and those of gRPC have no keys in them. */
+    /**
+     * The maximum header size of a gRPC call. It is low because headers stay in memory for the whole call, and contain
+     * no record keys.
+     */
     private static final int HEADER_BYTES_MAX = 16 << 10;
 
-    /** A few calls that must wait do not stop the others of their connection. */
+    /**
+     * The connection's flow-control window in bytes. It is much larger than a stream's window, so that a few stalled
+     * calls do not block the connection's other calls.
+     */
     private static final int CONNECTION_WINDOW = 16 * Http2Protocol.WINDOW;
 
     /**
-     * Pings, cancellations and empty frames of one connection in a second. Jetty's 128 are too few: gRPC's clients
-     * measure the connection with a ping whenever data arrives.
+     * The maximum number of pings, cancellations and empty frames per connection and second. Jetty's default of 128 is
+     * too low, because gRPC clients send a ping whenever data arrives, to measure the connection.
      */
     private static final int SMALL_FRAMES_MAX = 20_000;
 
     private final Http2Protocol grpc;
     private final boolean tls;
 
-    /** @param tls whether the port accepts only TLS */
+    /**
+     * Creates a factory for the gRPC connections of a port.
+     *
+     * @param tls whether the port accepts only TLS
+     */
     GrpcConnectionFactory(HttpConfiguration http, Http2Protocol grpc, boolean tls) {
         super(new HttpConfiguration(http), "h2c");
         getHttpConfiguration().setRequestHeaderSize(Math.min(HEADER_BYTES_MAX, http.getRequestHeaderSize()));
@@ -54,7 +65,7 @@ final class GrpcConnectionFactory extends AbstractHTTP2ServerConnectionFactory i
         setMaxConcurrentStreams(STREAMS_MAX);
         setInitialStreamRecvWindow(Http2Protocol.WINDOW);
         setInitialSessionRecvWindow(CONNECTION_WINDOW);
-        setStreamIdleTimeout(-1); // gRPC limits the time of its calls.
+        setStreamIdleTimeout(-1); // gRPC calls have their own timeouts.
         setFlowControlStrategyFactory(GrpcFlowControl::new);
         setConnectProtocolEnabled(false);
         setRateControlFactory(new WindowRateControl.Factory(SMALL_FRAMES_MAX));
@@ -76,7 +87,9 @@ final class GrpcConnectionFactory extends AbstractHTTP2ServerConnectionFactory i
                 return calls.apply(stream, frame);
             }
 
-            /** A connection with calls stays open, because each call has its own time limits. */
+            /**
+             * Closes an idle connection only if it has no calls in progress, because each call has its own timeouts.
+             */
             @Override
             public boolean onIdleTimeout(Session session) {
                 return session.getStreams().isEmpty();

@@ -12,13 +12,17 @@ import org.eclipse.jetty.http2.frames.SettingsFrame;
 import org.eclipse.jetty.http2.frames.WindowUpdateFrame;
 
 /**
- * Uses a larger window of the client only after its settings are acknowledged. Jetty would send waiting data first.
- * gRPC's library for Python and C++ enforces the old window until the acknowledgement, and fails the call.
+ * An HTTP/2 flow-control strategy that applies an increase of the client's window only after the server has
+ * acknowledged the client's SETTINGS frame. Jetty would send queued data before the acknowledgement. The gRPC library
+ * for Python and C++ enforces the old window until then, and would fail the call.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class GrpcFlowControl extends BufferingFlowControlStrategy implements HTTP2Session.FrameListener {
-    /** Jetty's default: the part of a window that the server consumes before it tells the client. */
+    /**
+     * The fraction of a receive window that the server consumes before it sends a WINDOW_UPDATE. This is Jetty's
+     * default.
+     */
     private static final float BUFFER_RATIO = 0.5f;
 
     @GuardedBy("this")
@@ -40,7 +44,10 @@ final class GrpcFlowControl extends BufferingFlowControlStrategy implements HTTP
         }
     }
 
-    /** Jetty calls this for each stream when the client's settings change the window. A decrease applies at once. */
+    /**
+     * Defers an increase of a stream's window until the SETTINGS frame is acknowledged, and applies a decrease at once.
+     * Jetty calls this for each stream when the client's settings change the window size.
+     */
     @Override
     protected void updateWindow(Session session, Stream stream, WindowUpdateFrame frame) {
         int change;

@@ -12,13 +12,14 @@ import org.eclipse.jetty.util.component.AbstractLifeCycle;
 import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
 
 /**
- * Closes connections on which the headers of a request do not arrive in time. Each byte restarts Jetty's idle timeout,
- * so that a client could keep a connection open forever by sending a byte now and then (the Slowloris attack).
+ * Closes connections on which the headers of a request do not arrive in time. Jetty's idle timeout is not enough,
+ * because every byte resets it: a client could keep a connection open forever by sending a byte now and then (the
+ * Slowloris attack).
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class HeaderDeadline extends AbstractLifeCycle {
-    private static final long LOOK_SECONDS = 1;
+    private static final long CHECK_INTERVAL_SECONDS = 1;
 
     private final long limitNanos;
     private final Set<KeyPathConnectionFactory.KeyPathConnection> open = ConcurrentHashMap.newKeySet();
@@ -36,7 +37,7 @@ final class HeaderDeadline extends AbstractLifeCycle {
         open.remove(connection);
     }
 
-    /** Records on each connection that the headers have arrived. */
+    /** Returns a Jetty handler that cancels a connection's header deadline once a request's headers are complete. */
     Handler.Singleton handler() {
         return new Handler.Wrapper() {
             @Override
@@ -53,7 +54,7 @@ final class HeaderDeadline extends AbstractLifeCycle {
     @Override
     protected void doStart() throws Exception {
         scheduler.start();
-        scheduler.schedule(this::checkTimeouts, LOOK_SECONDS, TimeUnit.SECONDS);
+        scheduler.schedule(this::checkTimeouts, CHECK_INTERVAL_SECONDS, TimeUnit.SECONDS);
     }
 
     @Override
@@ -68,6 +69,6 @@ final class HeaderDeadline extends AbstractLifeCycle {
                 connection.getEndPoint().close();
             }
         }
-        scheduler.schedule(this::checkTimeouts, LOOK_SECONDS, TimeUnit.SECONDS);
+        scheduler.schedule(this::checkTimeouts, CHECK_INTERVAL_SECONDS, TimeUnit.SECONDS);
     }
 }

@@ -15,49 +15,52 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Checks the host names by which clients call the server. A web page can point its own host name to this machine (DNS
- * rebinding), and the browser then treats it as a page of this server. The {@code Host} header still contains that
- * name.
+ * Validates the {@code Host} header, to prevent DNS rebinding. In that attack, a web page points its own host name at
+ * this machine, so that the browser treats the server as the page's origin. The {@code Host} header still contains the
+ * attacker's name.
  *
- * <p>A caller who is logged in has presented credentials that such a page does not have. So nothing needs to be
- * configured behind a proxy if authentication is on.
+ * <p>Authenticated callers are exempt, because such a page has no credentials. With authentication on, a server behind
+ * a proxy therefore needs no list of host names.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class HostHeaderCheck {
-    /** An IP address involves no name server, and nobody can register a name without a dot. */
+    /**
+     * Matches the hosts that an attacker cannot rebind: IP addresses, which involve no DNS, and dotless or
+     * {@code .localhost} names, which nobody can register.
+     */
     private static final Pattern HARMLESS =
             Pattern.compile("\\[[0-9a-f:.]+\\]|[0-9]{1,3}(\\.[0-9]{1,3}){3}|[^.]*|([^.]+\\.)+localhost");
 
-    private final Set<String> named;
-    private final boolean checked;
+    private final Set<String> allowedHosts;
+    private final boolean enabled;
 
     HostHeaderCheck(ServerConfig settings) {
-        named = new HashSet<>(settings.get(ServerSettings.ALLOWED_HOSTS));
-        checked = !named.isEmpty() || isLoopback(settings.get(ServerSettings.HOST));
-        named.add(settings.get(ServerSettings.HOST).toLowerCase(Locale.ROOT));
+        allowedHosts = new HashSet<>(settings.get(ServerSettings.ALLOWED_HOSTS));
+        enabled = !allowedHosts.isEmpty() || isLoopback(settings.get(ServerSettings.HOST));
+        allowedHosts.add(settings.get(ServerSettings.HOST).toLowerCase(Locale.ROOT));
     }
 
     private static boolean isLoopback(String host) {
         try {
             return Arrays.stream(InetAddress.getAllByName(host)).allMatch(InetAddress::isLoopbackAddress);
         } catch (UnknownHostException e) {
-            return false; // The server cannot listen there, and reports that when it tries.
+            return false; // The server reports the unknown host when it tries to listen.
         }
     }
 
     /**
      * Checks the host name that a request was sent to.
      *
-     * @throws ForbiddenException if it is not one of the server's, and the caller is not logged in
+     * @throws ForbiddenException if the name is not one of the server's, and the caller is not authenticated
      */
     void check(Context ctx, Caller caller) {
         String host = ctx.header("Host");
-        if (!checked || host == null || caller.principal() != null) {
+        if (!enabled || host == null || caller.principal() != null) {
             return;
         }
         String name = withoutPort(host).toLowerCase(Locale.ROOT);
-        if (!HARMLESS.matcher(name).matches() && !named.contains(name)) {
+        if (!HARMLESS.matcher(name).matches() && !allowedHosts.contains(name)) {
             throw new ForbiddenException("the request is for the host " + InputSanitizer.text(name)
                     + ", which is not a known name of this server: add it to server.allowed_hosts");
         }

@@ -24,12 +24,18 @@ public final class HttpArguments {
 
     private HttpArguments() {}
 
-    /** Whether a probe has reached a TLS port without TLS. Its answer must name no member, file or cause. */
+    /**
+     * Returns whether the request is a health probe that reached a TLS port without TLS. The response to such a probe
+     * must not reveal any member, file or cause of failure.
+     */
     public static boolean isPlainProbe(Context ctx) {
         return ctx.attribute(PLAIN_PROBE) != null;
     }
 
-    /** The way to the data for the caller of a request. */
+    /**
+     * Returns the guard that enforces the permissions of the request's caller. The route must not be
+     * {@link RouteAccess#OPEN}.
+     */
     public static AccessGuard guard(Context ctx) {
         AccessGuard guard = ctx.attribute(GUARD);
         if (guard == null) {
@@ -38,14 +44,18 @@ public final class HttpArguments {
         return guard;
     }
 
-    /** As {@link JsonBody#of}, for the body that was read before the handler was called. */
+    /**
+     * Parses the request body, which {@link RequestBodyReader} has already read, as a flat JSON object.
+     *
+     * @param known the field names that are allowed
+     */
     public static JsonBody body(Context ctx, String... known) {
         return JsonBody.of(RequestBodyReader.of(ctx), known);
     }
 
     /**
-     * The key at the end of the path, in the encoding that the query specifies. Base64 may have the alphabet for URLs
-     * (RFC 4648, 5), because a proxy may merge the slashes of the standard one.
+     * Decodes and validates the key at the end of the path. A base64 key may use the URL-safe alphabet (RFC 4648, 5),
+     * because a proxy may merge adjacent slashes in the standard alphabet.
      */
     public static byte[] key(Context ctx, JsonByteEncoding encoding) {
         byte[] bytes = PercentDecoder.decoded(KEY_IN_PATH, KeyPath.raw(ctx.path()));
@@ -57,10 +67,11 @@ public final class HttpArguments {
     }
 
     /**
-     * Restores the slashes that a proxy has merged. The clients cannot use the alphabet for URLs in a path, because
-     * 0.3.0 refuses it. They send a copy of the key in a parameter that 0.3.0 ignores.
+     * Restores adjacent slashes that a proxy has merged in a base64 key. Clients cannot use the URL-safe alphabet in a
+     * path, because release 0.3.0 rejects it. They instead repeat the key in the query parameter {@code _key}, which
+     * 0.3.0 ignores.
      *
-     * @param copy counts only if it differs from the path in nothing but adjacent slashes
+     * @param copy the value of {@code _key}, or null. It is used only if merging its slashes gives the key in the path
      */
     private static String withAllSlashes(String inPath, @Nullable String copy) {
         if (copy == null) {
@@ -74,18 +85,24 @@ public final class HttpArguments {
         return base64.replace('_', '/').replace('-', '+');
     }
 
-    /** The encoding that the query specifies. */
+    /** Returns the encoding of keys and values that the query parameter {@code encoding} selects; text by default. */
     public static JsonByteEncoding encoding(Context ctx) {
         return JsonByteEncoding.named(ctx.queryParam("encoding"));
     }
 
-    /** The table that the path or the query names, else {@code default}. */
+    /**
+     * Returns the table named in the path or, failing that, in the query. Without either, returns the table
+     * {@code default}.
+     */
     public static TableName table(Context ctx) {
         String inPath = ctx.pathParamMap().get("table");
         return NameValidator.table(inPath != null ? inPath : ctx.queryParam("table"));
     }
 
-    /** A number in the query, or a default. */
+    /**
+     * Returns an integer query parameter, or {@code byDefault} if it is absent. Rejects a value outside {@code min} to
+     * {@code max}, inclusive.
+     */
     public static long number(Context ctx, String name, long min, long max, long byDefault) {
         String text = ctx.queryParam(name);
         if (text == null) {
@@ -103,7 +120,7 @@ public final class HttpArguments {
         return number;
     }
 
-    /** A flag in the query: {@code true} or {@code false}. */
+    /** Returns a boolean query parameter. An absent parameter means false, and one without a value means true. */
     public static boolean flag(Context ctx, String name) {
         String text = ctx.queryParam(name);
         if (text == null || text.equals("false")) {
@@ -115,7 +132,10 @@ public final class HttpArguments {
         throw HttpProblem.invalid(name + " must be true or false, is '" + InputSanitizer.text(text) + "'");
     }
 
-    /** The end user and the reference that the query names. */
+    /**
+     * Returns the end user and the reference to record with a write, from the query parameters {@code on_behalf_of} and
+     * {@code reference}.
+     */
     public static Author onBehalfOf(Context ctx) {
         return NameValidator.onBehalfOf(ctx.queryParam("on_behalf_of"), ctx.queryParam("reference"));
     }

@@ -16,13 +16,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a request is admitted: authenticates the caller and checks the rights that the route requires.
- * Refusals are reported to the caller and written to the security log.
+ * Authenticates the caller of an HTTP request, and checks the permissions that the route requires. Denied requests get
+ * an error response, and are written to the security log.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class HttpAuthorizer {
-    private static final String FACTS = "io.blockdb.facts";
+    private static final String METADATA_ATTRIBUTE = "io.blockdb.facts";
 
     private final CallerAuthenticator authenticator;
     private final CorsPolicy origins;
@@ -34,19 +34,22 @@ public final class HttpAuthorizer {
         this.hosts = hosts;
     }
 
-    /** The facts about a request that are known before authentication. */
+    /**
+     * Returns the request's id, method, path, client address and {@code Authorization} header, all of which are
+     * available before authentication.
+     */
     public static RequestMetadata facts(Context ctx) {
-        RequestMetadata known = ctx.attribute(FACTS);
-        if (known == null) {
-            known = new RequestMetadata(
+        RequestMetadata metadata = ctx.attribute(METADATA_ATTRIBUTE);
+        if (metadata == null) {
+            metadata = new RequestMetadata(
                     RequestIds.of(ctx),
                     ctx.method().name(),
                     KeyPath.shown(ctx.path()),
                     ClientAddress.of(JettyAccess.request(ctx)),
                     ctx.header("Authorization"));
-            ctx.attribute(FACTS, known);
+            ctx.attribute(METADATA_ATTRIBUTE, metadata);
         }
-        return known;
+        return metadata;
     }
 
     /**
@@ -58,11 +61,11 @@ public final class HttpAuthorizer {
         if (access == RouteAccess.OPEN) {
             return;
         }
-        String relayed = HttpForwarder.principal(ctx);
-        Caller caller = relayed == null || relayed.isEmpty()
+        String forwardedPrincipal = HttpForwarder.principal(ctx);
+        Caller caller = forwardedPrincipal == null || forwardedPrincipal.isEmpty()
                 ? authenticator.admit(facts(ctx), access == RouteAccess.READ)
                 : Task.await(authenticator.forwardedCaller(
-                        relayed, HttpForwarder.groups(ctx), RequestBodyReader.threads(ctx)));
+                        forwardedPrincipal, HttpForwarder.groups(ctx), RequestBodyReader.threads(ctx)));
         ctx.attribute(HttpArguments.GUARD, authenticator.guard(facts(ctx), caller, RequestBodyReader.threads(ctx)));
         hosts.check(ctx, caller);
         origins.check(ctx, caller, stream);
@@ -73,7 +76,7 @@ public final class HttpAuthorizer {
         }
     }
 
-    /** The rights that a route of Javalin requires. */
+    /** Returns the access level among a Javalin route's roles. A route without one requires {@code ADMIN}. */
     static RouteAccess access(Set<RouteRole> roles) {
         for (RouteRole role : roles) {
             if (role instanceof RouteAccess access) {
@@ -84,30 +87,31 @@ public final class HttpAuthorizer {
     }
 
     /**
-     * The problem to answer with if the failure is a refusal, which is written to the security log; null if it is not.
+     * Converts an authentication or authorisation failure to an error response, and writes it to the security log.
+     * Returns null for any other failure.
      */
     @Nullable
     HttpProblem refusal(Context ctx, Throwable failure) {
         String why = String.valueOf(failure.getMessage());
         if (failure instanceof UnauthorizedException unknown) {
             challenge(ctx);
-            return written(ctx, new HttpProblem(HttpProblem.Kind.UNAUTHORIZED, why), unknown.principal());
+            return logDenial(ctx, new HttpProblem(HttpProblem.Kind.UNAUTHORIZED, why), unknown.principal());
         }
         if (failure instanceof LockedOutException locked) {
-            return written(
+            return logDenial(
                     ctx,
                     new HttpProblem(HttpProblem.Kind.RATE_LIMITED, why).retryAfter(locked.retryAfterSeconds()),
                     "");
         }
         return failure instanceof ForbiddenException
-                ? written(ctx, new HttpProblem(HttpProblem.Kind.FORBIDDEN, why), "")
+                ? logDenial(ctx, new HttpProblem(HttpProblem.Kind.FORBIDDEN, why), "")
                 : null;
     }
 
     /**
-     * Tells the client how to authenticate. A browser that sees {@code Basic} sends a stored password or asks for one.
-     * Pages of other sites must not cause that, and neither must a request that already has a token. Chrome recognizes
-     * it only in a header of its own.
+     * Sets the {@code WWW-Authenticate} headers of a 401 response. The {@code Basic} scheme makes a browser send a
+     * stored password or prompt for one, so it is not offered to unlisted cross-origin pages or to requests that have a
+     * token. Chrome recognises {@code Basic} only in a separate header.
      */
     private void challenge(Context ctx) {
         ctx.header("WWW-Authenticate", "Bearer realm=\"blockdb\"");
@@ -117,12 +121,15 @@ public final class HttpAuthorizer {
     }
 
     /**
-     * @param claimed id of the principal that the request claimed to be, in case the caller was not admitted
+     * Writes a denied request to the security log, and returns {@code problem}.
+     *
+     * @param claimed the id of the principal that the request claimed to be, which is logged if authentication has
+     *     failed
      */
-    private HttpProblem written(Context ctx, HttpProblem problem, String claimed) {
+    private HttpProblem logDenial(Context ctx, HttpProblem problem, String claimed) {
         AccessGuard guard = ctx.attribute(HttpArguments.GUARD);
-        String who = guard == null ? claimed : guard.caller().id();
-        authenticator.trail().refused(facts(ctx), problem.kind().status(), who, problem.text());
+        String principalId = guard == null ? claimed : guard.caller().id();
+        authenticator.trail().refused(facts(ctx), problem.kind().status(), principalId, problem.text());
         return problem;
     }
 }

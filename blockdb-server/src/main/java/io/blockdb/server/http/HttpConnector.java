@@ -18,8 +18,9 @@ import org.eclipse.jetty.util.thread.Invocable;
 import org.eclipse.jetty.util.thread.Scheduler;
 
 /**
- * The port of the server. Its selectors can read a connection themselves. Jetty would first wake another thread to
- * select, and then take the connection out of the selector and put it back.
+ * The Jetty connector for the server's port. It lets a selector thread read a connection directly
+ * ({@link #readInSelector}). Jetty would otherwise wake another thread to take over selecting, and deregister and
+ * re-register the connection for each read.
  */
 final class HttpConnector extends ServerConnector {
     HttpConnector(Server server, ConnectionFactory... protocols) {
@@ -27,9 +28,11 @@ final class HttpConnector extends ServerConnector {
     }
 
     /**
-     * From now on, the selector's own thread reads this connection. So the code that gets its bytes must never block.
+     * Makes the selector thread read this connection from now on. The code that consumes the connection's bytes must
+     * therefore never block.
      *
-     * @return an executor that runs tasks in that thread, after it has read all ready connections. No task may block
+     * @return an executor that runs tasks on the selector thread, after it has read all ready connections. The tasks
+     *     must not block
      */
     static Executor readInSelector(EndPoint connection) {
         if (connection instanceof EndPoint.Wrapper tls) {
@@ -41,8 +44,8 @@ final class HttpConnector extends ServerConnector {
     }
 
     /**
-     * Jetty shortens the idle timeout of all connections only once. One that is accepted at that moment would delay
-     * the stop. So this repeats it until all are closed.
+     * Starts a graceful shutdown, and repeats it until all connections are closed. Jetty shortens the connections' idle
+     * timeouts only once, so a connection accepted at that very moment would delay the shutdown.
      */
     @Override
     public CompletableFuture<Void> shutdown() {
@@ -86,8 +89,8 @@ final class HttpConnector extends ServerConnector {
         }
 
         /**
-         * The selector reads once in each round, so that no client keeps it from the others. The rest waits for the
-         * next.
+         * Reads from the socket. On the selector thread, it reads at most once per select round, so that one client
+         * cannot starve the others. Remaining bytes are read in the next round.
          */
         @Override
         public int fill(ByteBuffer buffer) throws IOException {

@@ -21,32 +21,40 @@ import org.eclipse.jetty.server.Server;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes a request for one ledger to a member that holds it. The request travels over the port for members, and enters
- * that member's HTTP server through a connector in memory. So the same routes answer it, for the principal that this
- * member has authenticated.
+ * Forwards an HTTP request for one shard to a cluster member that has a replica of the shard. The request travels over
+ * the port between members, and enters the other member's HTTP server through a {@link ForwardedRequestConnector}. The
+ * usual routes serve it there, on behalf of the principal that this member has authenticated.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class HttpForwarder {
-    /** The headers that name the member that has answered a read, and the height that it had. */
+    /**
+     * The response header that names the member that served a read. {@link #HEIGHT} gives that member's block height.
+     */
     public static final String NODE = "X-BlockDB-Node";
 
     public static final String HEIGHT = "X-BlockDB-Height";
 
-    /** Counts the breaks of a read whose body may have no place for them. */
+    /**
+     * The response header with the number of warnings about recording gaps. A read sends it because its body, such as a
+     * raw value, may be unable to carry the warnings.
+     */
     public static final String BREAKS = "X-BlockDB-Breaks";
 
-    /** In the answer to a write, the member that leads its ledger, if that is another one. */
+    /** The response header of a write that names the leader of the written ledger, if the leader is another member. */
     public static final String LEADER = "X-BlockDB-Leader";
 
-    /** These count only in a request from the connector in memory. */
+    /**
+     * The request header that names the caller of a forwarded request. Like {@link #SOURCE} and {@link #GROUPS}, it is
+     * trusted only on the in-memory connector.
+     */
     private static final String PRINCIPAL = "X-BlockDB-Principal";
 
     static final String SOURCE = "X-BlockDB-Source";
     private static final String GROUPS = "X-BlockDB-Groups";
 
-    private static final List<String> ASKED = List.of("Accept", "If-None-Match");
-    private static final List<String> ANSWERED = List.of(
+    private static final List<String> FORWARDED_REQUEST_HEADERS = List.of("Accept", "If-None-Match");
+    private static final List<String> FORWARDED_RESPONSE_HEADERS = List.of(
             "Content-Type",
             "Cache-Control",
             "ETag",
@@ -72,51 +80,60 @@ public final class HttpForwarder {
         this.memory = memory;
     }
 
-    /** Whether the server needs the {@link #connector}. */
+    /** Returns whether the server needs the {@link #connector}, which is the case only with shards. */
     boolean isNeeded() {
         return holders.hasShards();
     }
 
-    /** The connector that answers the other members. Keys in its paths are wrapped already. */
+    /**
+     * Creates the in-memory connector that serves requests forwarded by other members. Keys in their paths have already
+     * been encoded by {@link KeyPath#wrap}.
+     */
     Connector connector(Server server, HttpConfiguration http) {
-        HttpConfiguration roomy = new HttpConfiguration(http);
-        roomy.setRequestHeaderSize(2 * http.getRequestHeaderSize());
-        ForwardedRequestConnector made = new ForwardedRequestConnector(server, roomy);
-        holders.answerWith(made);
-        return made;
+        HttpConfiguration withLargerHeaders = new HttpConfiguration(http);
+        withLargerHeaders.setRequestHeaderSize(2 * http.getRequestHeaderSize());
+        ForwardedRequestConnector connector = new ForwardedRequestConnector(server, withLargerHeaders);
+        holders.answerWith(connector);
+        return connector;
     }
 
-    /** The principal for which a member has passed on a request: empty for none, and null if it comes from a client. */
+    /**
+     * Returns the id of the principal on whose behalf another member has forwarded this request. The id is empty for an
+     * anonymous caller, and null if the request was not forwarded.
+     */
     public static @Nullable String principal(Context ctx) {
-        return relayed(ctx, PRINCIPAL);
+        return forwardedHeader(ctx, PRINCIPAL);
     }
 
-    /** The ids of that principal's groups. */
+    /** Returns the group ids of the caller of a forwarded request; empty if the request was not forwarded. */
     static List<String> groups(Context ctx) {
-        String ids = relayed(ctx, GROUPS);
+        String ids = forwardedHeader(ctx, GROUPS);
         return ids == null || ids.isEmpty() ? List.of() : List.of(ids.split(",", -1));
     }
 
-    /** What a member says about the client for which it has passed on a request. Null if that comes from a client. */
-    private static @Nullable String relayed(Context ctx, String header) {
-        String named = ctx.header(header);
-        return named != null
+    /**
+     * Returns a header that the forwarding member has set to describe the caller. Returns null if the request was not
+     * forwarded, so that clients cannot forge such headers.
+     */
+    private static @Nullable String forwardedHeader(Context ctx, String header) {
+        String value = ctx.header(header);
+        return value != null
                         && JettyAccess.request(ctx).getConnectionMetaData().getConnector()
                                 instanceof ForwardedRequestConnector
-                ? named
+                ? value
                 : null;
     }
 
     /**
-     * Has a holder of a shard answer a GET, or a POST whose body was read. No thread of the HTTP server waits, because
-     * that member's may wait for this one.
+     * Forwards a GET, or a POST whose body has been read, to a member with a replica of the shard. The call is
+     * asynchronous: if HTTP threads waited, two members that forward to each other could deadlock.
      */
     public CompletableFuture<Answer> passOn(Context ctx, int shard) throws IOException {
-        boolean reads = !ctx.method().equals(HandlerType.POST);
-        byte[] body = reads ? new byte[0] : RequestBodyReader.of(ctx);
+        boolean readOnly = !ctx.method().equals(HandlerType.POST);
+        byte[] body = readOnly ? new byte[0] : RequestBodyReader.of(ctx);
         String query = ctx.queryString() == null ? "" : "?" + ctx.queryString();
         StringJoiner head = new StringJoiner("\r\n", "", "\r\n\r\n")
-                .add((reads ? "GET " : "POST ") + ctx.path() + query + " HTTP/1.0")
+                .add((readOnly ? "GET " : "POST ") + ctx.path() + query + " HTTP/1.0")
                 .add(ForwardedRequestConnector.IN_PARTS)
                 .add(PRINCIPAL + ": " + HttpArguments.guard(ctx).caller().id())
                 .add(GROUPS + ": "
@@ -124,17 +141,20 @@ public final class HttpForwarder {
                 .add(SOURCE + ": " + HttpAuthorizer.facts(ctx).source())
                 .add(RequestIds.HEADER + ": " + RequestIds.of(ctx))
                 .add("Content-Length: " + body.length);
-        ASKED.stream()
+        FORWARDED_REQUEST_HEADERS.stream()
                 .filter(name -> ctx.header(name) != null)
                 .forEach(name -> head.add(name + ": " + ctx.header(name)));
         byte[] request = new ByteWriter(head.length() + body.length)
                 .bytes(head.toString().getBytes(UTF_8))
                 .bytes(body)
                 .toBytes();
-        return holders.ask(shard, reads, holder -> fetch(holder, request, memory));
+        return holders.ask(shard, readOnly, holder -> fetch(holder, request, memory));
     }
 
-    /** Counts the parts of a long response while they arrive. */
+    /**
+     * Sends a request to another member, and fetches its whole response. The chunks of a long response count against
+     * the memory budget while they arrive.
+     */
     static Answer fetch(LedgerRequestForwarder.Http holder, byte[] request, MemoryBudget memory) throws IOException {
         Reply first = holder.exchange(request);
         ChunkedBytes body = ChunkedBytes.of(first.body());
@@ -143,7 +163,8 @@ public final class HttpForwarder {
                 try (MemoryBudget.Account account = memory.forRequest()) {
                     fetchRest(holder, line.substring(ForwardedRequestConnector.REST.length()), body, account);
                 } catch (IOException e) {
-                    // The request has run. Any other failure would allow it to run again.
+                    // The request has already been executed. Any other exception would allow a retry to execute it
+                    // again.
                     throw new OutcomeUnknownException(
                             "the response from another member was interrupted: " + e.getMessage(), e);
                 }
@@ -168,12 +189,12 @@ public final class HttpForwarder {
         }
     }
 
-    /** Makes the answer of another member the response to a request. */
+    /** Sets another member's response as the response to the client's request. */
     public static void send(Context ctx, Answer reply) {
         RequestMemory.of(ctx).countResponse(reply.body().length());
         for (String line : reply.headers()) {
             int colon = line.indexOf(':');
-            if (ANSWERED.contains(line.substring(0, colon))) {
+            if (FORWARDED_RESPONSE_HEADERS.contains(line.substring(0, colon))) {
                 ctx.header(line.substring(0, colon), line.substring(colon + 1).strip());
             }
         }

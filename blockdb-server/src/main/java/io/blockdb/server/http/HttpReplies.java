@@ -8,50 +8,58 @@ import io.javalin.http.Context;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 
-/** Sets the response to a request. */
+/** Helpers with which route handlers set a successful response. */
 public final class HttpReplies {
     private HttpReplies() {}
 
-    /** Answers with {@code "success":true} and a few fields. */
+    /** Responds with a small JSON object that has {@code "success":true} and the given fields. */
     public static void success(Context ctx, Json.Fields fields) {
         ctx.contentType(ContentNegotiation.JSON).result(Json.success(fields));
     }
 
-    /** As {@link #success}, for a response that may be large. Its memory is counted while it is written. */
+    /**
+     * Responds with a JSON object that has {@code "success":true} and the given fields, and that may be large. Its
+     * bytes count against the memory budget as they are written.
+     */
     public static void large(Context ctx, Json.Fields fields) throws IOException {
         largeObject(ctx, Json.successful(fields));
     }
 
-    /** As {@link #large}, with only these fields. */
+    /**
+     * Responds with a JSON object that has only the given fields, and that may be large. Its bytes count against the
+     * memory budget.
+     */
     public static void largeObject(Context ctx, Json.Fields fields) throws IOException {
         json(ctx, out -> Json.write(out, fields));
     }
 
-    /** As {@link #large}, for a document that writes itself. */
+    /** Responds with the JSON that {@code document} writes. Its bytes count against the memory budget. */
     public static void json(Context ctx, ByteProducer document) throws IOException {
         ChunkedBytes pieces = new ChunkedBytes();
         document.writeTo(RequestMemory.of(ctx).counting(pieces));
         ctx.contentType(ContentNegotiation.JSON).result(pieces.stream());
     }
 
-    /** Answers with bytes that may be many. */
+    /** Responds with a byte array of the given media type, and counts it against the memory budget. */
     public static void bytes(Context ctx, String type, byte[] bytes) {
         RequestMemory.of(ctx).countResponse(bytes.length);
         ctx.contentType(type).result(ChunkedBytes.of(bytes).stream());
     }
 
     /**
-     * Answers with the result of a future.
+     * A callback that builds the response from the result of a future.
      *
-     * @param <T> the result
+     * @param <T> the type of the result
      */
     @FunctionalInterface
     public interface Reply<T> {
-        /** Sets the response. */
         void with(T result) throws IOException;
     }
 
-    /** Answers once a future has completed. No thread waits meanwhile; the one that completes it answers. */
+    /**
+     * Calls {@code reply} once a future has completed, without blocking. The callback runs on the thread that completes
+     * the future, or on the calling thread if the future is already complete.
+     */
     public static <T> void when(Context ctx, CompletableFuture<T> future, Reply<T> reply) throws IOException {
         if (future.isDone()) {
             reply.with(Task.await(future));

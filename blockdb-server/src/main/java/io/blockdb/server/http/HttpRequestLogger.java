@@ -8,12 +8,12 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 
 /**
- * Passes every completed request to the log, including those that Jetty refused.
+ * Passes every completed request to the {@link RequestLog}, including those that Jetty itself has rejected.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record HttpRequestLogger(RequestLog requests) implements org.eclipse.jetty.server.RequestLog {
-    /** The request attribute that holds the template of its route. */
+    /** The request attribute that holds the path template of the matched route. */
     static final String ROUTE = "io.blockdb.route";
 
     @Override
@@ -27,10 +27,10 @@ record HttpRequestLogger(RequestLog requests) implements org.eclipse.jetty.serve
                         System.nanoTime() - request.getBeginNanoTime(),
                         Response.getContentBytesWritten(response),
                         type != null && type.startsWith("text/event-stream")),
-                () -> facts(request, response));
+                () -> metadata(request, response));
     }
 
-    private static RequestMetadata facts(Request request, Response response) {
+    private static RequestMetadata metadata(Request request, Response response) {
         String path = request.getHttpURI() == null ? null : request.getHttpURI().getPath();
         return new RequestMetadata(
                 String.valueOf(response.getHeaders().get(RequestIds.HEADER)),

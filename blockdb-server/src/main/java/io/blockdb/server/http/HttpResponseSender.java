@@ -11,16 +11,22 @@ import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a complete response, compressed if the client accepts that. No thread waits until the client has received it: a
- * client that does not read would otherwise occupy a thread.
+ * Sends a fully built response, compressed with gzip if the client accepts that. Long responses are written
+ * asynchronously, so that a client that does not read cannot occupy a thread.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class HttpResponseSender {
-    /** Size of the servlet's buffer. What fits in it is sent without a waiting thread when the request ends. */
+    /**
+     * The size in bytes of the servlet's output buffer. A response that fits is sent when the request ends, without
+     * blocking a thread.
+     */
     static final int AT_ONCE = 8 << 10;
 
-    /** Shorter responses are not compressed, because that takes longer than sending them. A usual receipt is one. */
+    /**
+     * The minimum size in bytes of a response that is compressed. For shorter ones, such as a typical receipt,
+     * compression takes longer than sending.
+     */
     private static final int COMPRESSED_MIN = 4 << 10;
 
     private static final String COMPRESSED = "io.blockdb.gzip";
@@ -28,13 +34,18 @@ final class HttpResponseSender {
     private final boolean compression;
 
     /**
-     * @param compression whether responses are compressed for clients that accept it
+     * Creates a sender.
+     *
+     * @param compression whether responses are compressed for clients that accept gzip
      */
     HttpResponseSender(boolean compression) {
         this.compression = compression;
     }
 
-    /** Sends the response of a request. Short ones are left to the servlet. */
+    /**
+     * Compresses the response if appropriate, and starts streaming it if it is long. A short response stays in the
+     * context, and is written when the request ends.
+     */
     void deliver(Context ctx) throws IOException {
         InputStream result = ctx.resultInputStream();
         int length = result == null ? 0 : result.available();
@@ -46,15 +57,15 @@ final class HttpResponseSender {
             return;
         }
         ChunkedBytes.Stream bytes = compressed ? compressed(ctx, result) : pieces(result);
-        boolean atOnce = bytes.available() < AT_ONCE || ctx.method().equals(HandlerType.HEAD);
-        if (!atOnce) {
+        boolean fitsBuffer = bytes.available() < AT_ONCE || ctx.method().equals(HandlerType.HEAD);
+        if (!fitsBuffer) {
             RequestMemory.countWhole(ctx, bytes.available());
         }
         if (compressed) {
             ctx.header("Content-Encoding", "gzip");
             EntityTags.compress(ctx);
         }
-        if (atOnce) {
+        if (fitsBuffer) {
             ctx.result(bytes);
             return;
         }
@@ -64,25 +75,27 @@ final class HttpResponseSender {
     }
 
     private static ChunkedBytes.Stream pieces(InputStream result) throws IOException {
-        return result instanceof ChunkedBytes.Stream there ? there : ChunkedBytes.of(result.readAllBytes()).stream();
+        return result instanceof ChunkedBytes.Stream chunked
+                ? chunked
+                : ChunkedBytes.of(result.readAllBytes()).stream();
     }
 
     private static ChunkedBytes.Stream compressed(Context ctx, InputStream result) throws IOException {
-        byte[] known = ctx.attribute(COMPRESSED);
-        if (known != null) {
-            return ChunkedBytes.of(known).stream();
+        byte[] precompressed = ctx.attribute(COMPRESSED);
+        if (precompressed != null) {
+            return ChunkedBytes.of(precompressed).stream();
         }
         ChunkedBytes pieces = new ChunkedBytes();
         gzip(result, pieces);
         return pieces.stream();
     }
 
-    /** Whether a client accepts gzip (RFC 9110, 12.5.3). */
-    static boolean takesGzip(@Nullable String accepted) {
-        for (String one : accepted == null
+    /** Returns whether an {@code Accept-Encoding} header, which may be null, allows gzip (RFC 9110, 12.5.3). */
+    static boolean takesGzip(@Nullable String acceptEncoding) {
+        for (String coding : acceptEncoding == null
                 ? new String[0]
-                : accepted.toLowerCase(Locale.ROOT).split(",", -1)) {
-            String[] parts = one.split(";", -1);
+                : acceptEncoding.toLowerCase(Locale.ROOT).split(",", -1)) {
+            String[] parts = coding.split(";", -1);
             if (parts[0].strip().equals("gzip")) {
                 return parts.length == 1 || !parts[1].strip().matches("q=0(\\.0*)?");
             }
@@ -90,7 +103,7 @@ final class HttpResponseSender {
         return false;
     }
 
-    /** Provides the compressed form of a response, if it is already known. */
+    /** Supplies a precompressed gzip body, which is sent instead of compressing the response again. */
     static void compressed(Context ctx, byte[] bytes) {
         ctx.attribute(COMPRESSED, bytes);
     }

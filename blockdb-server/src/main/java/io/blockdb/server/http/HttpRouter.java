@@ -30,13 +30,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.LoggerFactory;
 
 /**
- * All routes, and what happens before and after each request.
+ * Holds all HTTP routes, and the steps that run around each handler: request limits, CORS, authorisation, parameter
+ * validation, error mapping and sending the response.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class HttpRouter {
 
-    private static final String TAKEN = "io.blockdb.taken";
+    private static final String RELEASE_ATTRIBUTE = "io.blockdb.taken";
     private static final String OPENINGS = "io.blockdb.openings";
 
     private static final String CORS_HEADERS =
@@ -53,7 +54,7 @@ public final class HttpRouter {
     private final CorsPolicy origins;
     private final HttpAuthorizer authorizer;
     private final QueryParameters parameters;
-    private final HttpResponseSender delivery;
+    private final HttpResponseSender responseSender;
     private final MemoryBudget memory;
     private final AtomicBoolean grpcRefused = new AtomicBoolean();
 
@@ -64,7 +65,7 @@ public final class HttpRouter {
             Node node,
             CallerAuthenticator authenticator,
             MemoryBudget memory,
-            HttpServer.Application site) {
+            HttpServer.Application application) {
         this.settings = settings;
         this.node = node;
         this.traffic = traffic;
@@ -73,9 +74,9 @@ public final class HttpRouter {
 
         this.origins = new CorsPolicy(settings);
         this.authorizer = new HttpAuthorizer(authenticator, origins, new HostHeaderCheck(settings));
-        this.delivery = new HttpResponseSender(settings.get(ServerSettings.ENABLE_COMPRESSION));
-        this.parameters = site.parameters();
-        all.addAll(site.routes());
+        this.responseSender = new HttpResponseSender(settings.get(ServerSettings.ENABLE_COMPRESSION));
+        this.parameters = application.parameters();
+        all.addAll(application.routes());
         if (!settings.get(ServerSettings.TABLE_ROUTES)) {
             all.removeIf(route -> TablePaths.isTemplate(route.template()));
         }
@@ -83,7 +84,7 @@ public final class HttpRouter {
                 .thenComparing(route -> route.method().name()));
     }
 
-    /** All routes, ordered by template and method. */
+    /** Returns all routes, ordered by path template and method. */
     public List<Route> all() {
         return List.copyOf(all);
     }
@@ -109,12 +110,16 @@ public final class HttpRouter {
         config.after(this::deliver);
     }
 
-    /** The last step of a request. */
+    /** Hands the response to {@link HttpResponseSender}. This is the last step of every request. */
     void deliver(Context ctx) throws IOException {
-        delivery.deliver(ctx);
+        responseSender.deliver(ctx);
     }
 
-    /** Counts the request, and refuses it if there are too many. */
+    /**
+     * Runs the first step of every request: sets the common response headers, and counts the request against the
+     * concurrency limits, rejecting it if they are reached. It also responds to OPTIONS requests and misdirected gRPC
+     * calls.
+     */
     void take(Context ctx) {
         ctx.header(RequestIds.HEADER, traffic.log().id(ctx.header(RequestIds.HEADER)));
         ctx.attribute(OPENINGS, node.openings());
@@ -123,28 +128,28 @@ public final class HttpRouter {
         if (settings.get(ServerSettings.ENABLE_COMPRESSION)) {
             ctx.header("Vary", "Accept-Encoding");
         }
-        boolean shared = origins.announce(ctx);
-        if (shared) {
+        boolean corsAllowed = origins.announce(ctx);
+        if (corsAllowed) {
             ctx.header("Access-Control-Expose-Headers", CORS_EXPOSED);
         }
         if (ctx.path().equals("/health") || ctx.path().startsWith("/health/")) {
             return; // Health checks must get through especially when the server is overloaded.
         }
-        // The member that has passed on a request has counted it for its address.
+        // A forwarded request was already counted for its address by the forwarding member, so count it under its id.
         String address = HttpForwarder.principal(ctx) != null
                 ? RequestIds.of(ctx)
                 : ClientAddressGroups.of(ClientAddress.of(JettyAccess.request(ctx)));
-        Runnable end = traffic.limits().begin(address);
-        RequestMemory counted = new RequestMemory(ctx, memory, traffic.limits());
+        Runnable releasePermit = traffic.limits().begin(address);
+        RequestMemory requestMemory = new RequestMemory(ctx, memory, traffic.limits());
         Runnable release = () -> {
-            end.run();
-            counted.release();
+            releasePermit.run();
+            requestMemory.release();
         };
-        ctx.attribute(TAKEN, release);
+        ctx.attribute(RELEASE_ATTRIBUTE, release);
         feeds.offer(ctx);
 
         if (ctx.method().equals(HandlerType.OPTIONS)) {
-            options(ctx, shared);
+            options(ctx, corsAllowed);
             ctx.skipRemainingHandlers();
             finish(ctx);
         } else if (isGrpc(ctx)) {
@@ -154,14 +159,18 @@ public final class HttpRouter {
         }
     }
 
-    /** A call of gRPC reaches the routes only if a proxy has passed it on over HTTP/1.1. */
+    /**
+     * Returns whether a request is a gRPC call. Such a call reaches the HTTP routes only if a proxy has forwarded it
+     * over HTTP/1.1.
+     */
     private static boolean isGrpc(Context ctx) {
         return (ctx.path().startsWith("/blockdb.v1.") || ctx.path().startsWith("/grpc."))
                 && String.valueOf(ctx.contentType()).startsWith("application/grpc");
     }
 
     /**
-     * Clients of gRPC hide the body of an error. Some also hide these headers of a 404, so the log has the cause too.
+     * Rejects a gRPC call that arrived over HTTP/1.1. The cause goes in the {@code grpc-message} header, because gRPC
+     * clients hide the body of an error. Some also hide the headers of a 404, so the cause is logged once too.
      */
     private void refuseGrpc(Context ctx) {
         String cause =
@@ -181,12 +190,15 @@ public final class HttpRouter {
         FeedConnectionLimiter.release(ctx);
     }
 
-    /** Stops counting a request: it is answered, or has become a stream, which has limits of its own. */
+    /**
+     * Releases a request's concurrency permit and its memory, except that of the response. Called when the response is
+     * ready, or when the request becomes a change stream, which has its own limits. Idempotent.
+     */
     public static void release(Context ctx) {
-        Runnable taken = ctx.attribute(TAKEN);
-        if (taken != null) {
-            ctx.attribute(TAKEN, null);
-            taken.run();
+        Runnable release = ctx.attribute(RELEASE_ATTRIBUTE);
+        if (release != null) {
+            ctx.attribute(RELEASE_ATTRIBUTE, null);
+            release.run();
         }
     }
 
@@ -195,7 +207,11 @@ public final class HttpRouter {
         admit(ctx, matched == null ? "" : matched.path, HttpAuthorizer.access(ctx.routeRoles()));
     }
 
-    /** Checks the caller and the form of a request for the route with this template. */
+    /**
+     * Authorises the caller, and validates the request's path, query parameters and conditional headers.
+     *
+     * @param route the path template of the matched route; empty if there is none
+     */
     void admit(Context ctx, String route, RouteAccess access) throws IOException {
         JettyAccess.request(ctx).setAttribute(HttpRequestLogger.ROUTE, route);
         if (TablePaths.isTemplate(route) && TablePaths.isOfTheServer(ctx.pathParam("table"))) {
@@ -213,21 +229,21 @@ public final class HttpRouter {
     }
 
     /**
-     * Answers which methods a path supports.
+     * Responds to an OPTIONS request with the methods that the path supports.
      *
-     * @param shared whether pages of the calling origin may call the server (Fetch, 3.2)
+     * @param corsAllowed whether the calling origin is allowed, so that CORS preflight headers are added (Fetch, 3.2)
      */
-    private void options(Context ctx, boolean shared) {
+    private void options(Context ctx, boolean corsAllowed) {
         String methods = String.join(", ", allowed(ctx.path()));
         ctx.status(204).header("Allow", methods);
-        if (shared) {
+        if (corsAllowed) {
             ctx.header("Access-Control-Allow-Methods", methods)
                     .header("Access-Control-Allow-Headers", CORS_HEADERS)
                     .header("Access-Control-Max-Age", "600");
         }
     }
 
-    /** Answers a failure. */
+    /** Sets the error response for an exception. */
     void answer(Throwable thrown, Context ctx) {
         Throwable failure = Task.cause(thrown);
         if (failure instanceof MethodNotAllowedResponse) {
@@ -248,7 +264,7 @@ public final class HttpRouter {
                         : failure);
     }
 
-    /** Whether the request failed because the database was closed in the meantime to be reopened. */
+    /** Returns whether the request failed because the database was closed for reopening while the request ran. */
     private boolean isCausedByClose(Throwable failure, Context ctx) {
         return (failure instanceof IOException || failure instanceof IllegalStateException)
                 && !(failure instanceof OutcomeUnknownException || failure instanceof RefusedException)
@@ -274,7 +290,7 @@ public final class HttpRouter {
         return true;
     }
 
-    /** The methods that a path supports. */
+    /** Returns the HTTP methods that a path supports. */
     private TreeSet<String> allowed(String path) {
         TreeSet<String> methods = new TreeSet<>();
         methods.add("OPTIONS");
@@ -290,19 +306,20 @@ public final class HttpRouter {
     }
 
     private static boolean matches(String template, String path) {
-        String[] wanted = template.split("/", -1);
-        String[] given = path.split("/", -1);
-        if (TablePaths.isTemplate(template) && given.length > 1 && TablePaths.isOfTheServer(given[1])) {
+        String[] templateSegments = template.split("/", -1);
+        String[] pathSegments = path.split("/", -1);
+        if (TablePaths.isTemplate(template) && pathSegments.length > 1 && TablePaths.isOfTheServer(pathSegments[1])) {
             return false;
         }
-        for (int i = 0; i < wanted.length; i++) {
-            if (wanted[i].startsWith("<")) {
-                return given.length > i;
+        for (int i = 0; i < templateSegments.length; i++) {
+            if (templateSegments[i].startsWith("<")) {
+                return pathSegments.length > i;
             }
-            if (i >= given.length || (!wanted[i].startsWith("{") && !wanted[i].equals(given[i]))) {
+            if (i >= pathSegments.length
+                    || (!templateSegments[i].startsWith("{") && !templateSegments[i].equals(pathSegments[i]))) {
                 return false;
             }
         }
-        return wanted.length == given.length;
+        return templateSegments.length == pathSegments.length;
     }
 }

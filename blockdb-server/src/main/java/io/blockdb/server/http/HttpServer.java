@@ -35,43 +35,44 @@ import org.slf4j.LoggerFactory;
 /**
  * The HTTP interface of a node, built on Javalin and Jetty.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class HttpServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HttpServer.class);
 
     /**
-     * Connections that may wait to be accepted. Java's default of 50 is too low when thousands of watchers reconnect at
+     * The TCP accept backlog. Java's default of 50 is too low when thousands of change stream clients reconnect at
      * once.
      */
     private static final int ACCEPT_QUEUE = 1024;
 
     /**
-     * Javalin allocates a buffer of this size for each response that it copies to the servlet, and most are shorter.
+     * The size in bytes of the buffer that Javalin allocates to copy each response to the servlet. It is small because
+     * most responses are shorter.
      */
-    private static final int COPIED_AT_ONCE = 1 << 10;
+    private static final int COPY_BUFFER_BYTES = 1 << 10;
 
     private final Javalin javalin;
     /** Null until the server listens. */
     private volatile @Nullable ServerConnector connector;
 
     private final ServerConfig settings;
-    private final HttpRequestLogger watch;
+    private final HttpRequestLogger requestLogger;
     private final HttpRouter routes;
     private final FeedConnectionLimiter feeds;
     private final SharedPortResources traffic;
     private final @Nullable Http2Protocol grpc;
-    private final HeaderDeadline headers;
+    private final HeaderDeadline headerDeadline;
     private final @Nullable TlsConnectorFactory tls;
     private final HttpForwarder forwarder;
 
     /**
-     * What a server serves.
+     * The routes and protocols that an HTTP server serves.
      *
-     * @param routes its routes
-     * @param parameters the parameters that each route takes
-     * @param relay passes requests on to other members
-     * @param grpc takes the connections of HTTP/2; null if they are refused
+     * @param routes the HTTP routes
+     * @param parameters the query parameters that each route accepts
+     * @param relay forwards requests to other members
+     * @param grpc serves HTTP/2 connections; null if they are rejected
      */
     public record Application(
             List<Route> routes,
@@ -80,16 +81,16 @@ public final class HttpServer implements AutoCloseable {
             @Nullable Http2Protocol grpc) {}
 
     /**
-     * Creates an interface that is not listening yet.
+     * Creates a server that does not listen until {@link #start} is called.
      *
-     * @param config its settings
-     * @param certificates the certificates for TLS; null: no TLS
-     * @param node the node that it serves
+     * @param config the server's settings
+     * @param certificates the certificates for TLS; null for no TLS
+     * @param node the node whose data is served
      * @param authenticator authenticates callers
-     * @param memory what its requests may take
-     * @param metrics receives its figures
-     * @param traffic its threads, limits and log
-     * @param sites makes the routes, from the executor that answers writes
+     * @param memory the memory budget for requests
+     * @param metrics the registry for the connection metrics
+     * @param traffic the port's thread pool, request limits and request log
+     * @param applicationFactory creates the routes, given the executor on which responses to writes are built
      */
     public HttpServer(
             ServerConfig config,
@@ -99,17 +100,17 @@ public final class HttpServer implements AutoCloseable {
             MemoryBudget memory,
             Metrics metrics,
             SharedPortResources traffic,
-            Function<Executor, Application> sites) {
+            Function<Executor, Application> applicationFactory) {
         this.settings = config;
         this.traffic = traffic;
-        this.headers = new HeaderDeadline(settings.get(LimitSettings.HEADER_TIMEOUT));
-        this.tls = certificates == null ? null : new TlsConnectorFactory(certificates, headers);
-        this.watch = new HttpRequestLogger(traffic.log());
+        this.headerDeadline = new HeaderDeadline(settings.get(LimitSettings.HEADER_TIMEOUT));
+        this.tls = certificates == null ? null : new TlsConnectorFactory(certificates, headerDeadline);
+        this.requestLogger = new HttpRequestLogger(traffic.log());
         this.feeds = new FeedConnectionLimiter(FileDescriptorBudget.of(settings).connections(), traffic.limits());
-        Application site = sites.apply(answers());
-        this.forwarder = site.relay();
-        this.grpc = site.grpc();
-        this.routes = new HttpRouter(settings, traffic, feeds, node, authenticator, memory, site);
+        Application application = applicationFactory.apply(newBoundedExecutor());
+        this.forwarder = application.relay();
+        this.grpc = application.grpc();
+        this.routes = new HttpRouter(settings, traffic, feeds, node, authenticator, memory, application);
         metrics.gauge("blockdb_http_connections", "Open connections.", this::connections);
         metrics.counter("blockdb_watchers_refused", "Watchers rejected because the limit was reached.", feeds::refused);
         this.javalin = Javalin.create(this::configure);
@@ -128,12 +129,12 @@ public final class HttpServer implements AutoCloseable {
         config.http.prefer405over404 = true;
         config.http.maxRequestSize = settings.get(LimitSettings.BODY_SIZE);
         config.http.asyncTimeout = settings.get(ServerSettings.REQUEST_TIMEOUT).toMillis();
-        config.http.responseBufferSize = COPIED_AT_ONCE;
-        config.http.compressionStrategy = CompressionStrategy.NONE; // Delivery compresses.
+        config.http.responseBufferSize = COPY_BUFFER_BYTES;
+        config.http.compressionStrategy = CompressionStrategy.NONE; // HttpResponseSender compresses.
         config.jetty.threadPool = traffic.pool();
-        config.jetty.modifyHttpConfiguration(this::limit);
+        config.jetty.modifyHttpConfiguration(this::configureHttp);
         config.jetty.modifyHttpConfiguration(http -> http.addCustomizer(new ClientAddress(traffic.proxies())));
-        config.jetty.modifyServer(this::wrap);
+        config.jetty.modifyServer(this::installHandlers);
         config.jetty.addConnector(this::connector);
         if (forwarder.isNeeded()) {
             config.jetty.addConnector(forwarder::connector);
@@ -141,49 +142,52 @@ public final class HttpServer implements AutoCloseable {
         routes.register(config.routes);
     }
 
-    /** Runs tasks on a few of the threads: those that answer writes, or those that open live feeds. */
-    private Executor answers() {
+    /**
+     * Creates an executor that uses at most one of the port's threads per processor. One such executor responds to
+     * writes, and another opens change streams.
+     */
+    private Executor newBoundedExecutor() {
         return new WriteResponseExecutor(traffic.threads(), Runtime.getRuntime().availableProcessors());
     }
 
-    private void limit(HttpConfiguration http) {
+    private void configureHttp(HttpConfiguration http) {
         http.setUriCompliance(UriCompliance.UNSAFE);
         http.setRequestHeaderSize(settings.get(LimitSettings.HEADER_SIZE));
         http.setSendServerVersion(false);
         http.setHeaderCacheSize(
-                0); // Jetty's 1024 take 100 KB for each connection, and thousands of idle connections filled the heap.
+                0); // Jetty's default of 1024 takes 100 KB per connection, so idle connections can fill the heap.
         http.setOutputBufferSize(HttpResponseSender.AT_ONCE);
         http.setOutputAggregationSize(HttpResponseSender.AT_ONCE);
         http.setIdleTimeout(settings.get(LimitSettings.IDLE_TIMEOUT).toMillis());
     }
 
     private ServerConnector connector(Server server, HttpConfiguration http) {
-        ServerConnector made = tls == null
-                ? new HttpConnector(server, new KeyPathConnectionFactory(http, headers))
+        ServerConnector created = tls == null
+                ? new HttpConnector(server, new KeyPathConnectionFactory(http, headerDeadline))
                 : tls.connector(server, http);
         if (grpc != null) {
-            made.addConnectionFactory(new GrpcConnectionFactory(http, grpc, tls != null));
+            created.addConnectionFactory(new GrpcConnectionFactory(http, grpc, tls != null));
         }
-        made.setHost(settings.get(ServerSettings.HOST));
-        made.setPort(settings.get(ServerSettings.PORT));
-        made.setAcceptQueueSize(ACCEPT_QUEUE);
-        made.setIdleTimeout(settings.get(LimitSettings.IDLE_TIMEOUT).toMillis());
+        created.setHost(settings.get(ServerSettings.HOST));
+        created.setPort(settings.get(ServerSettings.PORT));
+        created.setAcceptQueueSize(ACCEPT_QUEUE);
+        created.setIdleTimeout(settings.get(LimitSettings.IDLE_TIMEOUT).toMillis());
         try {
-            made.open(); // here, so that the caller reports an address that is in use, and not Javalin's log
+            created.open(); // Bind here, so that a failure is reported by the caller and not in Javalin's log.
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        connector = made;
-        return made;
+        connector = created;
+        return created;
     }
 
-    private void wrap(Server server) {
-        server.setRequestLog(watch);
-        server.setHandler(feeds.handler(answers())); // in place of Javalin's statistics, which nobody reads
+    private void installHandlers(Server server) {
+        server.setRequestLog(requestLogger);
+        server.setHandler(feeds.handler(newBoundedExecutor())); // replaces Javalin's unused statistics handler
         server.insertHandler(new FastPathHandler(
                 routes, settings.get(ServerSettings.REQUEST_TIMEOUT).toMillis(), traffic.threads()));
-        server.insertHandler(headers.handler());
-        server.addBean(headers);
+        server.insertHandler(headerDeadline.handler());
+        server.addBean(headerDeadline);
         server.insertHandler(new GracefulHandler());
         server.setStopTimeout(settings.get(ServerSettings.SHUTDOWN_TIMEOUT).toMillis());
         server.setErrorHandler(new JettyErrorHandler());
@@ -201,12 +205,12 @@ public final class HttpServer implements AutoCloseable {
         return this;
     }
 
-    /** All routes, ordered by template and method. */
+    /** Returns all routes, ordered by path template and method. */
     public List<Route> routes() {
         return routes.all();
     }
 
-    /** Uses other certificates for new connections. The server must have been started with TLS. */
+    /** Replaces the TLS certificates for new connections. The server must have been started with TLS. */
     public void replaceCertificates(Certificates certificates) {
         if (tls == null) {
             throw new IllegalStateException("the server was started without TLS");
@@ -214,7 +218,7 @@ public final class HttpServer implements AutoCloseable {
         tls.replace(certificates);
     }
 
-    /** The port that the server listens on. */
+    /** Returns the port that the server listens on. */
     public int port() {
         return javalin.port();
     }

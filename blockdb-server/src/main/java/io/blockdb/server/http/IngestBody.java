@@ -13,17 +13,26 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.zip.GZIPInputStream;
 
-/** The body of a request with events, which has one of many types and may be compressed with gzip. */
+/**
+ * Reads the body of an event ingestion request. Unlike other bodies, it can have one of many media types, and may be
+ * compressed with gzip.
+ */
 public final class IngestBody {
-    /** What shippers send if nobody tells them a type. A web page can send some of these without asking the server. */
-    private static final Set<String> UNSPECIFIC =
+    /**
+     * The media types that log shippers send by default. They are accepted only without an {@code Origin} header,
+     * because a web page can send some of them without a CORS preflight.
+     */
+    private static final Set<String> GENERIC_TYPES =
             Set.of("", "text/plain", "application/octet-stream", "application/x-www-form-urlencoded");
 
     private static final Set<String> GZIP = Set.of("gzip", "x-gzip");
 
     private IngestBody() {}
 
-    /** Calls the handler once the body has arrived. A slow body gets 503, because shippers drop it after a 400. */
+    /**
+     * Wraps a handler so that it runs once the body has arrived. A body that arrives too slowly gets status 503,
+     * because log shippers drop their events after a 400.
+     */
     public static Handler first(ServerConfig config, Handler next) {
         Handler reading = RequestBodyReader.ofAnyType(
                 config.get(LimitSettings.BODY_SIZE),
@@ -38,14 +47,14 @@ public final class IngestBody {
     }
 
     private static void checkType(Context ctx) {
-        String type = word(ctx, "Content-Type");
-        if (!type.contains("json") && (!UNSPECIFIC.contains(type) || ctx.header("Origin") != null)) {
+        String type = headerValue(ctx, "Content-Type");
+        if (!type.contains("json") && (!GENERIC_TYPES.contains(type) || ctx.header("Origin") != null)) {
             throw new HttpProblem(
                     HttpProblem.Kind.UNSUPPORTED_MEDIA_TYPE,
                     "the body must be JSON, has the type '" + InputSanitizer.text(type)
                             + "': send the header Content-Type: application/x-ndjson");
         }
-        String coding = word(ctx, "Content-Encoding");
+        String coding = headerValue(ctx, "Content-Encoding");
         if (!coding.isEmpty() && !coding.equals("identity") && !GZIP.contains(coding)) {
             ctx.header("Accept-Encoding", "gzip");
             throw new HttpProblem(
@@ -55,8 +64,8 @@ public final class IngestBody {
         }
     }
 
-    /** A header without its parameters, in lower case; empty if there is none. */
-    private static String word(Context ctx, String header) {
+    /** Returns a header's value in lower case, without its parameters; empty if the header is absent. */
+    private static String headerValue(Context ctx, String header) {
         return Objects.requireNonNullElse(ctx.header(header), "")
                 .split(";", -1)[0]
                 .strip()
@@ -64,13 +73,13 @@ public final class IngestBody {
     }
 
     /**
-     * The text of the body. A compressed one is unpacked twice: the first time only measures it, so that it takes no
-     * memory before it is counted.
+     * Returns the body, decompressed if it is gzip data. It is decompressed twice: the first pass only measures the
+     * length, so that memory is reserved before it is allocated.
      */
     public static byte[] text(Context ctx, int bytesMax) {
         byte[] body = RequestBodyReader.of(ctx);
-        boolean looksPacked = body.length > 1 && body[0] == 0x1f && body[1] == (byte) 0x8b;
-        if (!looksPacked && (body.length == 0 || !GZIP.contains(word(ctx, "Content-Encoding")))) {
+        boolean hasGzipMagic = body.length > 1 && body[0] == 0x1f && body[1] == (byte) 0x8b;
+        if (!hasGzipMagic && (body.length == 0 || !GZIP.contains(headerValue(ctx, "Content-Encoding")))) {
             return body;
         }
         try {
@@ -106,12 +115,15 @@ public final class IngestBody {
         }
     }
 
-    /** The JDK stops silently at a member whose header is damaged. This stream tells that from the end of the body. */
+    /**
+     * A gzip stream that counts the bytes after its last valid member. The JDK's stream stops silently at a member with
+     * a corrupt header, which would look like the end of the body.
+     */
     private static final class StrictGzipInputStream extends GZIPInputStream {
         private static final int PART = 16 << 10;
         private static final int TRAILER = 8;
 
-        /** The bytes that the inflater has not been given. */
+        /** The number of compressed bytes that have not yet been passed to the inflater. */
         private int unread;
 
         StrictGzipInputStream(ByteArrayInputStream body) throws IOException {
@@ -124,7 +136,7 @@ public final class IngestBody {
             unread = in.available();
         }
 
-        /** The bytes after the last member, once the stream has ended. */
+        /** Returns the number of bytes after the last gzip member. Valid only once the stream has ended. */
         int ignored() {
             return unread + inf.getRemaining() - TRAILER;
         }

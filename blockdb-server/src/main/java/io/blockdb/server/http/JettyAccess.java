@@ -8,41 +8,44 @@ import org.eclipse.jetty.server.Response;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@link Context} offers only through the servlet, for requests with a servlet and
- * {@linkplain FastPathHandler without}.
+ * Gives access to the Jetty request and response behind a Javalin {@link Context}, both for servlet requests and for
+ * those of {@link FastPathHandler}.
  */
 final class JettyAccess {
     private JettyAccess() {}
 
     static Request request(Context ctx) {
-        return ctx instanceof FastPathContext plain
-                ? plain.request
+        return ctx instanceof FastPathContext fastPath
+                ? fastPath.request
                 : ServletContextRequest.getServletContextRequest(ctx.req());
     }
 
-    /** The response, for writing its body. Status and headers must be set before. */
+    /** Returns Jetty's response, for writing the body. The status and headers must already be set. */
     static Response response(Context ctx) {
-        return ctx instanceof FastPathContext plain
-                ? plain.begin()
+        return ctx instanceof FastPathContext fastPath
+                ? fastPath.begin()
                 : ServletContextResponse.getServletContextResponse(ctx.res());
     }
 
     static @Nullable String responseHeader(Context ctx, String name) {
-        return ctx instanceof FastPathContext plain
-                ? plain.headers.get(name)
+        return ctx instanceof FastPathContext fastPath
+                ? fastPath.headers.get(name)
                 : ctx.res().getHeader(name);
     }
 
-    /** Frees a request that waits for a future from the server's time limit. */
+    /** Removes the request timeout from an asynchronous request. */
     static void liftTimeLimit(Context ctx) {
-        if (ctx instanceof FastPathContext plain) {
-            plain.limited = false;
+        if (ctx instanceof FastPathContext fastPath) {
+            fastPath.limited = false;
         } else {
             ctx.req().getAsyncContext().setTimeout(0);
         }
     }
 
-    /** A servlet would add the charset of an earlier media type to the next one. */
+    /**
+     * Clears the response's charset. A servlet would otherwise append the charset of an earlier {@code Content-Type} to
+     * the next one.
+     */
     static void forgetCharset(Context ctx) {
         if (!(ctx instanceof FastPathContext)) {
             ctx.res().setCharacterEncoding((String) null);

@@ -20,14 +20,14 @@ final class JettyErrorHandler extends ErrorHandler {
     public boolean handle(Request request, Response response, Callback callback) {
         int status = response.getStatus();
         Object message = request.getAttribute(ERROR_MESSAGE);
-        String said = HttpStatus.getMessage(status);
+        String reasonPhrase = HttpStatus.getMessage(status);
         boolean stopping = status == HttpStatus.SERVICE_UNAVAILABLE_503
                 && request.getConnectionMetaData().getConnector().getServer().isStopping();
         String text = stopping
                 ? "the server is stopping, and accepts no more requests"
-                : message == null || said.equals(message)
-                        ? said
-                        : said + ": " + InputSanitizer.text(message.toString());
+                : message == null || reasonPhrase.equals(message)
+                        ? reasonPhrase
+                        : reasonPhrase + ": " + InputSanitizer.text(message.toString());
         HttpProblem problem = new HttpProblem(kind(status), text);
         if (status == HttpStatus.SERVICE_UNAVAILABLE_503) {
             problem.retryAfter(1);
@@ -36,7 +36,7 @@ final class JettyErrorHandler extends ErrorHandler {
         return true;
     }
 
-    /** Answers a request with a problem, before it reaches any route. The connection is closed afterwards. */
+    /** Sends an error response to a request that has not reached any route, and closes the connection afterwards. */
     static void answer(Request request, Response response, HttpProblem problem, Callback callback) {
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
         response.setStatus(problem.kind().status());
@@ -47,19 +47,21 @@ final class JettyErrorHandler extends ErrorHandler {
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, "application/problem+json");
         response.getHeaders().put("X-Content-Type-Options", "nosniff");
         response.getHeaders().put(HttpHeader.CACHE_CONTROL, "no-store");
-        int after = problem.retryAfterSeconds();
-        if (after > 0) {
-            response.getHeaders().put(HttpHeader.RETRY_AFTER, Integer.toString(after));
+        int retryAfterSeconds = problem.retryAfterSeconds();
+        if (retryAfterSeconds > 0) {
+            response.getHeaders().put(HttpHeader.RETRY_AFTER, Integer.toString(retryAfterSeconds));
         }
         String path = request.getHttpURI() == null
                 ? ""
                 : KeyPath.shown(String.valueOf(request.getHttpURI().getPath()));
         byte[] body = ProblemMapper.body(problem, status, path);
-        HttpFields asked = request.getHeaders();
-        if (after > 0 && SseRetryResponse.isFor(path, asked.get(HttpHeader.ACCEPT), asked.get(HttpHeader.USER_AGENT))) {
+        HttpFields requestHeaders = request.getHeaders();
+        if (retryAfterSeconds > 0
+                && SseRetryResponse.isFor(
+                        path, requestHeaders.get(HttpHeader.ACCEPT), requestHeaders.get(HttpHeader.USER_AGENT))) {
             response.setStatus(HttpStatus.OK_200);
             response.getHeaders().put(HttpHeader.CONTENT_TYPE, SseRetryResponse.TYPE);
-            body = SseRetryResponse.stream(after, body);
+            body = SseRetryResponse.stream(retryAfterSeconds, body);
         }
         response.write(true, ByteBuffer.wrap(body), callback);
     }

@@ -5,9 +5,9 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * Handles keys in paths. A key may contain slashes, dots, empty segments, zero bytes and any escape, all of which a
- * servlet container would resolve, merge or refuse. So the part of the path that holds the key is encoded as one
- * harmless segment before the container sees it, and the route decodes it.
+ * Lets a URL path end with an arbitrary record key. A key may contain slashes, dots, empty segments, zero bytes and any
+ * percent escape, which a servlet container would resolve, merge or reject. The key is therefore encoded as a single
+ * base64url segment before the container sees the path, and the route decodes it.
  */
 final class KeyPath {
     /** Paths that end with a key. */
@@ -19,25 +19,28 @@ final class KeyPath {
             "/api/v1/state/key/",
             "/api/v1/state/history/");
 
-    /** Marks the segment that holds a key, so that it is never empty. */
+    /** The prefix of the path segment that holds an encoded key. It keeps the segment from being empty. */
     private static final char MARK = '~';
 
     private KeyPath() {}
 
-    /** Encodes the key in the target of a request (RFC 9112, 3.2: in origin or absolute form). */
+    /**
+     * Returns a request target with its key, if it has one, replaced by a single encoded segment. The target may be in
+     * origin or absolute form (RFC 9112, 3.2).
+     */
     static String wrap(String target) {
-        int path = target.startsWith("/") ? 0 : target.indexOf('/', target.indexOf("://") + 3);
-        if (path < 0) {
+        int pathStart = target.startsWith("/") ? 0 : target.indexOf('/', target.indexOf("://") + 3);
+        if (pathStart < 0) {
             return target;
         }
-        int from = keyAt(target, path);
+        int from = keyAt(target, pathStart);
         if (from < 0) {
             return target;
         }
         int query = target.indexOf('?', from);
         int to = query < 0 ? target.length() : query;
-        // Jetty decodes the request line as UTF-8, and substitutes U+FFFD for invalid bytes. That would be a
-        // different key, so it becomes a byte that is not valid UTF-8 either, which the route refuses.
+        // Jetty decodes the request line as UTF-8, and substitutes U+FFFD for invalid bytes. That would name a
+        // different key, so replace it with an invalid byte, which the route rejects.
         byte[] raw = target.substring(from, to).replace("\uFFFD", "%FF").getBytes(StandardCharsets.UTF_8);
         return target.substring(0, from)
                 + MARK
@@ -45,18 +48,18 @@ final class KeyPath {
                 + target.substring(to);
     }
 
-    /** Where the key begins in a target whose path begins at {@code path}; -1 if the path has no key. */
-    private static int keyAt(String target, int path) {
+    /** Returns the index at which the key begins in a request target, or -1 if the path has no key. */
+    private static int keyAt(String target, int pathStart) {
         for (String prefix : PREFIXES) {
-            if (target.startsWith(prefix, path)) {
-                return path + prefix.length();
+            if (target.startsWith(prefix, pathStart)) {
+                return pathStart + prefix.length();
             }
         }
-        return TablePaths.keyAt(target, path);
+        return TablePaths.keyAt(target, pathStart);
     }
 
     /**
-     * The original text after the prefix, in UTF-8 and still percent-encoded. The path must be a result of
+     * Returns the key as the client sent it: in UTF-8, and still percent-encoded. The path must be a result of
      * {@link #wrap}.
      */
     static byte[] raw(String path) {
@@ -67,7 +70,7 @@ final class KeyPath {
         return Base64.getUrlDecoder().decode(path.substring(mark + 1));
     }
 
-    /** The path as the client sent it. */
+    /** Reverses {@link #wrap}, and returns the path as the client sent it, for messages and logs. */
     static String shown(String path) {
         int key = keyAt(path, 0);
         return key >= 0 && path.startsWith(String.valueOf(MARK), key)

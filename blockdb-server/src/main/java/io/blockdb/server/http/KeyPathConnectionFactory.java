@@ -9,9 +9,9 @@ import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.internal.HttpConnection;
 
 /**
- * Creates HTTP/1.1 connections that encode keys ({@link KeyPath}) before Jetty parses the target of a request. Jetty's
- * parser refuses what looks like an attack, such as zero bytes or dots that lead out of the root, before any handler is
- * called.
+ * Creates HTTP/1.1 connections that encode the key in a request's path ({@link KeyPath}) before Jetty parses the path.
+ * Jetty's parser would otherwise reject keys that look like an attack, such as zero bytes or path traversal, before any
+ * handler is called.
  */
 final class KeyPathConnectionFactory extends HttpConnectionFactory {
     private final HeaderDeadline deadline;
@@ -33,7 +33,8 @@ final class KeyPathConnectionFactory extends HttpConnectionFactory {
 
         private final HeaderDeadline deadline;
         /**
-         * When the first bytes of incomplete headers arrived, by {@link System#nanoTime}; 0: no headers are arriving.
+         * The {@link System#nanoTime} at which the current request's headers began to arrive; 0 if no headers are
+         * incomplete.
          */
         private volatile long headerSince = NONE;
 

@@ -7,7 +7,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes percent-encoding (RFC 3986, 2.1) strictly: invalid escapes and invalid UTF-8 are refused instead of being
+ * Decodes percent-encoding (RFC 3986, 2.1) strictly: invalid escapes and invalid UTF-8 are rejected instead of being
  * replaced.
  */
 final class PercentDecoder {
@@ -17,9 +17,9 @@ final class PercentDecoder {
     private PercentDecoder() {}
 
     /**
-     * Decodes the bytes of a text once. The array must not be used afterwards.
+     * Decodes one level of percent-encoding, and returns the result in a new array. The input array is overwritten.
      *
-     * @param what the name of the text in error messages
+     * @param what the name of the input in error messages
      * @throws HttpProblem if a percent sign is not followed by two hex digits
      */
     static byte[] decoded(String what, byte[] bytes) {
@@ -51,11 +51,11 @@ final class PercentDecoder {
     }
 
     /**
-     * Refuses a part of a request's target that Javalin would misread. Javalin substitutes U+FFFD for invalid UTF-8,
-     * and drops a value that it cannot decode.
+     * Rejects a path or query string that Javalin would misread. Javalin substitutes U+FFFD for invalid UTF-8, and
+     * drops a value that it cannot decode.
      *
-     * @param part the part as Jetty read it, with U+FFFD in place of invalid UTF-8; null: there is none
-     * @throws HttpProblem if it is not percent-encoded UTF-8
+     * @param part the path or query as Jetty read it, with U+FFFD in place of invalid UTF-8; null if absent
+     * @throws HttpProblem if {@code part} is not percent-encoded UTF-8
      */
     static void check(String what, @Nullable String part) {
         if (part == null) {

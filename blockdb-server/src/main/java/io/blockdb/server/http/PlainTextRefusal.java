@@ -17,11 +17,12 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.util.BufferUtil;
 
 /**
- * Tells clients that send plain HTTP to a TLS port to use https. The first byte is enough to decide: a handshake begins
- * with 22, a request with a letter. Jetty's own detector would keep a buffer for every silent connection.
+ * Detects plain HTTP on a TLS port, and responds with an error that tells the client to use https. The first byte
+ * decides: a TLS handshake begins with 22, and an HTTP request with a letter. Jetty's own detector is not used, because
+ * it keeps a buffer for every idle connection.
  *
- * <p>Only the probes of a supervisor pass. Those of Kubernetes cannot show a client certificate, and the container
- * image has no small program that speaks TLS.
+ * <p>Only health probes are served without TLS. Kubernetes probes cannot present a client certificate, and the
+ * container image has no small program that speaks TLS.
  */
 final class PlainTextRefusal extends AbstractConnectionFactory {
     private static final Set<String> PROBES = Set.of("/health/live", "/health/ready", "/health/readable");
@@ -30,8 +31,10 @@ final class PlainTextRefusal extends AbstractConnectionFactory {
     private final ConnectionFactory plain;
 
     /**
+     * Creates a factory that dispatches each connection by its first byte.
+     *
      * @param tls creates the connections of clients that use TLS
-     * @param http the configuration for reading the plain requests that are refused
+     * @param http the configuration for parsing plain HTTP requests
      */
     PlainTextRefusal(ConnectionFactory tls, HttpConfiguration http, HeaderDeadline deadline) {
         super("detect-tls");
@@ -58,7 +61,7 @@ final class PlainTextRefusal extends AbstractConnectionFactory {
         return configure(new FirstByte(connector, endPoint), connector, endPoint);
     }
 
-    /** A connection from which nothing has been read yet. */
+    /** A temporary connection that reads one byte, and then replaces itself with a TLS or a plain HTTP connection. */
     private final class FirstByte extends AbstractConnection implements Connection.UpgradeFrom {
         private final Connector connector;
         private ByteBuffer read = BufferUtil.EMPTY_BUFFER;

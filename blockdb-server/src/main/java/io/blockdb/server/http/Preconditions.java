@@ -13,14 +13,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Conditional requests (RFC 9110, 13.1). Writes of one key take {@code If-Match} and {@code If-None-Match: *}. Every
- * other condition is refused: a client that says "only if nobody has changed it" must not be told that the write
- * succeeded when the condition was ignored.
+ * Implements conditional requests (RFC 9110, 13.1). Single-key writes support {@code If-Match} and
+ * {@code If-None-Match: *}. Any other conditional header on a write is rejected, because ignoring it would report
+ * success for a write whose condition was never checked.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class Preconditions {
-    /** The routes that write one key. */
+    /** The path template of a single-key put. Only this route and {@link #KEYS} accept conditional writes. */
     public static final String PUT = "/api/v1/put";
 
     public static final String KEYS = "/api/v1/keys/<key>";
@@ -29,31 +29,34 @@ public final class Preconditions {
     private static final String NONE_MATCH = "If-None-Match";
 
     /** Headers that make a write conditional. */
-    private static final List<String> OF_WRITES =
+    private static final List<String> WRITE_CONDITIONS =
             List.of(MATCH, NONE_MATCH, "If-Unmodified-Since", "If-Modified-Since");
 
-    /** Headers that writes of one key support. */
-    private static final Set<String> OF_KEYS = Set.of(MATCH, NONE_MATCH);
+    /** The conditional headers that single-key writes support. */
+    private static final Set<String> SINGLE_KEY_CONDITIONS = Set.of(MATCH, NONE_MATCH);
 
-    private static final List<String> OF_READS = List.of(MATCH);
+    private static final List<String> UNSUPPORTED_READ_CONDITIONS = List.of(MATCH);
 
-    /** The tag of a {@code get}: the hash of the block, the sequence, and the form of the response. */
+    /**
+     * Matches the ETag of a get: the block hash, the entry's sequence number (group 1), and suffixes for the
+     * representation.
+     */
     private static final Pattern TAG = Pattern.compile("(?:W/)?\"[0-9a-f]{64}:([0-9]{1,16})(?::[a-z0-9]+)*\"");
 
     private Preconditions() {}
 
     /**
-     * Checks that a request has no unsupported conditions.
+     * Rejects a request with an unsupported conditional header, and a DELETE with a body.
      *
-     * @param route the path of the route, or an empty string if there is none
-     * @throws HttpProblem if it has one
+     * @param route the path template of the matched route; empty if there is none
+     * @throws HttpProblem with status 400 if the request is rejected
      */
     static void check(Context ctx, String route) {
         String method = ctx.method().name();
         boolean reads = method.equals("GET") || method.equals("HEAD");
         boolean writesKey = route.equals(PUT) || route.equals(KEYS);
-        for (String name : reads ? OF_READS : OF_WRITES) {
-            if (ctx.header(name) != null && !(writesKey && OF_KEYS.contains(name))) {
+        for (String name : reads ? UNSUPPORTED_READ_CONDITIONS : WRITE_CONDITIONS) {
+            if (ctx.header(name) != null && !(writesKey && SINGLE_KEY_CONDITIONS.contains(name))) {
                 throw HttpProblem.invalid(
                         reads
                                 ? "the header " + name + " is not supported: compare the ETag of the response"
@@ -67,7 +70,10 @@ public final class Preconditions {
         }
     }
 
-    /** The condition that the headers of a write set for its key, or null. */
+    /**
+     * Returns the write condition that {@code If-Match} or {@code If-None-Match} sets for a key; null if neither header
+     * is present.
+     */
     public static @Nullable Condition of(Context ctx, TableName table, byte[] key) {
         String match = ctx.header(MATCH);
         String noneMatch = ctx.header(NONE_MATCH);
@@ -92,8 +98,10 @@ public final class Preconditions {
         return noneMatch == null ? null : new Condition.Absent(table, key);
     }
 
-    /** Whether the condition of a write came in a header, so that its failure is answered 412 (RFC 9110, 15.5.13). */
+    /**
+     * Returns whether a write has a conditional header. A failed condition then gets status 412 (RFC 9110, 15.5.13).
+     */
     public static boolean areSent(Context ctx) {
-        return OF_KEYS.stream().anyMatch(name -> ctx.header(name) != null);
+        return SINGLE_KEY_CONDITIONS.stream().anyMatch(name -> ctx.header(name) != null);
     }
 }

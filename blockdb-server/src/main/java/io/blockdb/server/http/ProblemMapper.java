@@ -20,27 +20,33 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Converts failures to problems. The response contains only what the caller may know. */
+/**
+ * Converts exceptions to HTTP error responses (RFC 9457 problem details). The details of an internal error go to the
+ * log, and not to the caller.
+ */
 public final class ProblemMapper {
     private static final Logger LOG = LoggerFactory.getLogger(ProblemMapper.class);
-    /** The context attribute that says whether a write can safely be repeated if its outcome is unknown. */
+    /**
+     * The context attribute that holds a {@link BooleanSupplier}, which says whether a write can safely be retried if
+     * its outcome is unknown.
+     */
     public static final String RETRY_SAFE = "io.blockdb.retry-safe";
 
     private static final String ANSWERED = "io.blockdb.answered";
     public static final String TYPE = "application/problem+json";
     private static final int RETRY_AFTER_SECONDS = 1;
 
-    /** When to ask again for a backup or a verification, while another one runs. */
-    private static final int RUNNING_SECONDS = 10;
+    /** The {@code Retry-After} value for a backup or verification that is rejected because another is running. */
+    private static final int RUNNING_RETRY_AFTER_SECONDS = 10;
 
     private ProblemMapper() {}
 
     /**
-     * Converts a failure.
+     * Converts an exception to an error response, and logs it if it is an internal error or corruption.
      *
-     * @param request the id of the request, for the log
+     * @param requestId the id of the request, for the log
      */
-    public static HttpProblem of(Throwable thrown, String request) {
+    public static HttpProblem of(Throwable thrown, String requestId) {
         Throwable failure = Task.cause(thrown);
         if (failure instanceof HttpProblem problem) {
             return problem;
@@ -55,9 +61,9 @@ public final class ProblemMapper {
                     : new HttpProblem(HttpProblem.Kind.TRANSACTION_ENDED, message).with("state", closed.state());
         }
         ErrorCode code = ErrorCode.of(failure);
-        HttpProblem problem = of(code, failure, message, request);
+        HttpProblem problem = of(code, failure, message, requestId);
         if (failure instanceof RunningException) {
-            problem.retryAfter(RUNNING_SECONDS);
+            problem.retryAfter(RUNNING_RETRY_AFTER_SECONDS);
         } else if (code.retrySafe() && code != ErrorCode.DEADLOCK) {
             problem.retryAfter(RETRY_AFTER_SECONDS);
         }
@@ -68,11 +74,11 @@ public final class ProblemMapper {
             problem.with("erasure_sequence", erased.erasureSequence());
         }
         return failure instanceof RefusedException refused && code != ErrorCode.LOCKED
-                ? described(problem, refused)
+                ? withRejectionDetails(problem, refused)
                 : problem;
     }
 
-    private static HttpProblem of(ErrorCode code, Throwable failure, String message, String request) {
+    private static HttpProblem of(ErrorCode code, Throwable failure, String message, String requestId) {
         return switch (code) {
             case INVALID -> HttpProblem.invalid(InputSanitizer.message(message));
             case UNAUTHORIZED -> new HttpProblem(HttpProblem.Kind.UNAUTHORIZED, message);
@@ -99,23 +105,23 @@ public final class ProblemMapper {
             case OUTCOME_UNKNOWN -> new HttpProblem(HttpProblem.Kind.TIMEOUT, "the outcome is unknown: " + message);
             case DISK_FULL -> new HttpProblem(HttpProblem.Kind.DISK_FULL, message);
             case DAMAGED -> {
-                LOG.error("Request {} found corruption: {}", request, message);
+                LOG.error("Request {} found corruption: {}", requestId, message);
                 yield new HttpProblem(HttpProblem.Kind.INTERNAL, "the data is damaged: " + message);
             }
             case INTERNAL -> {
-                LOG.error("Request {} failed", request, failure);
+                LOG.error("Request {} failed", requestId, failure);
                 yield new HttpProblem(HttpProblem.Kind.INTERNAL, "an internal error, described in the server's log");
             }
         };
     }
 
-    /** The problem of a condition that does not hold. */
+    /** Returns the error response, of the given kind, for a write whose condition does not hold. */
     public static HttpProblem failed(ConflictException conflict, HttpProblem.Kind kind) {
-        return described(new HttpProblem(kind, String.valueOf(conflict.getMessage())), conflict);
+        return withRejectionDetails(new HttpProblem(kind, String.valueOf(conflict.getMessage())), conflict);
     }
 
-    /** Adds the fields that say why a write was refused. */
-    private static HttpProblem described(HttpProblem problem, RefusedException refused) {
+    /** Adds the fields that say why a write was rejected, and which of its operations caused that. */
+    private static HttpProblem withRejectionDetails(HttpProblem problem, RefusedException refused) {
         problem.with("reason", refused.reason().name());
         if (refused instanceof ConflictException conflict && conflict.sequence() >= 0) {
             problem.with("current_sequence", conflict.sequence());
@@ -138,10 +144,13 @@ public final class ProblemMapper {
         return new HttpProblem(HttpProblem.Kind.of(answered.getStatus()), message);
     }
 
-    /** Answers a request with a problem. */
+    /**
+     * Sets the error response for an exception. A browser's {@code EventSource} gets a retryable error as an event
+     * stream instead ({@link SseRetryResponse}).
+     */
     static void answer(Context ctx, Throwable failure) {
         if (failure instanceof EOFException) {
-            // The client is gone, so nobody is left to answer.
+            // The client has disconnected, so it will not receive the response.
             LOG.debug("A client closed the connection", failure);
         }
         HttpProblem problem = of(failure, RequestIds.of(ctx));
@@ -149,24 +158,24 @@ public final class ProblemMapper {
         if (retrySafe != null && problem.kind() == HttpProblem.Kind.TIMEOUT) {
             problem.with("retry_safe", retrySafe.getAsBoolean());
         }
-        int after = problem.retryAfterSeconds();
-        if (after > 0) {
-            ctx.header("Retry-After", Integer.toString(after));
+        int retryAfterSeconds = problem.retryAfterSeconds();
+        if (retryAfterSeconds > 0) {
+            ctx.header("Retry-After", Integer.toString(retryAfterSeconds));
         }
-        // These headers describe the response that the request would have had.
+        // Override the caching headers that the handler may have set for a successful response.
         ctx.header("Cache-Control", "no-store");
         ctx.removeHeader("ETag");
         JettyAccess.forgetCharset(ctx);
         answered(ctx);
         byte[] body = body(problem, problem.kind().status(), KeyPath.shown(ctx.path()));
-        if (after > 0 && SseRetryResponse.isFor(ctx.path(), ctx.header("Accept"), ctx.userAgent())) {
-            ctx.status(200).contentType(SseRetryResponse.TYPE).result(SseRetryResponse.stream(after, body));
+        if (retryAfterSeconds > 0 && SseRetryResponse.isFor(ctx.path(), ctx.header("Accept"), ctx.userAgent())) {
+            ctx.status(200).contentType(SseRetryResponse.TYPE).result(SseRetryResponse.stream(retryAfterSeconds, body));
             return;
         }
         ctx.status(problem.kind().status()).contentType(TYPE).result(body);
     }
 
-    /** Answers a request that took too long, unless it already has a response. */
+    /** Sets a 504 response for a request that has timed out, unless the request already has a response. */
     static void answerLate(Context ctx, long millis) {
         if (Boolean.TRUE.equals(ctx.attribute(ANSWERED))) {
             return;
@@ -174,17 +183,22 @@ public final class ProblemMapper {
         answer(ctx, late(millis));
     }
 
-    /** Records that a request has a response, so that it does not get a second one when its time is up. */
+    /** Marks a request as having a response, so that a later timeout does not replace the response. */
     static void answered(Context ctx) {
         ctx.attribute(ANSWERED, true);
     }
 
-    /** The problem of a request that took too long. */
+    /** Returns the 504 error for a request that has timed out after {@code millis}. */
     public static HttpProblem late(long millis) {
         return new HttpProblem(HttpProblem.Kind.TIMEOUT, "no answer within " + millis + " ms: the outcome is unknown");
     }
 
-    /** The body that describes a problem. Its status may be more specific than that of the problem's kind. */
+    /**
+     * Serialises an error response as JSON.
+     *
+     * @param status the HTTP status, which may be more specific than that of the problem's kind
+     * @param instance the request's path
+     */
     public static byte[] body(HttpProblem problem, int status, String instance) {
         return Json.object(json -> {
             json.writeStringField(

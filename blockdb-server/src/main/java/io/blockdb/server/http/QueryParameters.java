@@ -17,22 +17,28 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that a request has only the query parameters that the API description lists for its route. A misspelt
- * parameter would otherwise be ignored, and the response would answer a different question.
+ * Checks that a request has only the query parameters that the OpenAPI description lists for its route. A misspelt
+ * parameter would otherwise be ignored, and the request would silently mean something else.
  *
- * <p>Threading: immutable.
+ * <p>Threading: immutable, and so thread-safe.
  */
 public final class QueryParameters {
     private static final String REFERENCE = "#/components/parameters/";
 
-    /** By method and path, such as {@code get /api/v1/scan}. */
+    /**
+     * The names of each route's query parameters, keyed by lower-case method and path, such as
+     * {@code get /api/v1/scan}.
+     */
     private final Map<String, Set<String>> byRoute = new HashMap<>();
 
-    /** The contents of {@code components/parameters}, by name. */
+    /** The shared parameter definitions in the description's {@code components/parameters}, by name. */
     private final Map<String, Parameter> shared = new HashMap<>();
 
     /**
-     * @param reference reference to a shared definition; null: it is defined here
+     * An OpenAPI parameter object.
+     *
+     * @param place its field {@code in}, such as {@code query} or {@code path}
+     * @param reference its {@code $ref} to a shared definition; null if the parameter is defined inline
      */
     private record Parameter(
             @Nullable String name,
@@ -71,12 +77,12 @@ public final class QueryParameters {
         listed.forEach((route, parameters) -> byRoute.put(route, ofQuery(parameters)));
     }
 
-    /** Reads the value of a field. If it reads nothing, the value is skipped. */
+    /** A callback that reads the value of one JSON field. The value is skipped if the callback does not consume it. */
     private interface Field {
         void read(String name) throws IOException;
     }
 
-    /** Reads the fields of an object, after its start token. */
+    /** Calls {@code field} for each field of a JSON object. The parser must be at the object's start token. */
     private static void fields(JsonParser json, Field field) throws IOException {
         while (json.nextToken() != JsonToken.END_OBJECT) {
             String name = json.currentName();
@@ -97,20 +103,21 @@ public final class QueryParameters {
     }
 
     private static Parameter parameter(JsonParser json) throws IOException {
-        Map<String, String> texts = new HashMap<>();
+        Map<String, String> strings = new HashMap<>();
         fields(json, name -> {
             if (json.currentToken() == JsonToken.VALUE_STRING) {
-                texts.put(name, json.getText());
+                strings.put(name, json.getText());
             }
         });
-        return new Parameter(texts.get("name"), texts.get("in"), texts.get("$ref"));
+        return new Parameter(strings.get("name"), strings.get("in"), strings.get("$ref"));
     }
 
     private Set<String> ofQuery(List<Parameter> parameters) {
         Set<String> names = new TreeSet<>();
-        for (Parameter one : parameters) {
-            String reference = one.reference();
-            Parameter parameter = reference == null ? one : shared.get(reference.substring(REFERENCE.length()));
+        for (Parameter listedParameter : parameters) {
+            String reference = listedParameter.reference();
+            Parameter parameter =
+                    reference == null ? listedParameter : shared.get(reference.substring(REFERENCE.length()));
             if (parameter != null && parameter.name() != null && "query".equals(parameter.place())) {
                 names.add(parameter.name());
             }
@@ -119,21 +126,21 @@ public final class QueryParameters {
     }
 
     /**
-     * Refuses a query with an unknown parameter, or with the same one twice, except the list {@code tables}.
-     * Names that begin with an underscore are
-     * ignored: clients add such parameters to bypass caches. A provider of single sign-on sends the browser back to the
-     * console with parameters of its own choice.
+     * Rejects a query string with an unknown or repeated parameter. Only {@code tables} may be repeated.
      *
-     * @param route the template of the route's path
-     * @throws HttpProblem if the query is refused
+     * <p>Names that begin with an underscore are not checked, because clients add such parameters to bypass caches. Nor
+     * is the single sign-on redirect to the console, whose parameters the identity provider chooses.
+     *
+     * @param route the path template of the matched route
+     * @throws HttpProblem if the query is rejected
      */
     void check(String method, String route, Map<String, List<String>> query) {
         if (query.isEmpty() || (route.equals("/console") && query.containsKey("state"))) {
             return;
         }
-        String asked = method.equals("HEAD") ? "get" : method.toLowerCase(Locale.ROOT);
-        Set<String> known =
-                byRoute.getOrDefault(asked + " " + route.replace('<', '{').replace('>', '}'), Set.of());
+        String lowerCaseMethod = method.equals("HEAD") ? "get" : method.toLowerCase(Locale.ROOT);
+        Set<String> known = byRoute.getOrDefault(
+                lowerCaseMethod + " " + route.replace('<', '{').replace('>', '}'), Set.of());
         query.forEach((name, values) -> {
             if (name.startsWith("_") || (name.isEmpty() && values.stream().allMatch(String::isEmpty))) {
                 return;

@@ -23,16 +23,16 @@ import org.eclipse.jetty.util.VirtualThreads;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the body of a request before its handler is called, without blocking a thread. Otherwise, a client that sends
- * headers but no body would occupy a thread. The servlet's input stream is not used, because reading from it blocks.
+ * Reads the whole body of a request asynchronously, and then calls the route's handler. A client that sends headers but
+ * no body therefore occupies no thread. The servlet's input stream is not used, because reading from it blocks.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe. Only one thread at a time may use an instance.
  */
 public final class RequestBodyReader {
-    /** Maximum length of the body on routes that expect only a few names and numbers. */
+    /** The maximum body size in bytes on routes that expect only a few names and numbers. */
     static final int SMALL = 16 << 10;
 
-    /** Time for a body to arrive on routes that expect a small one. */
+    /** The default time limit for a body to arrive. */
     private static final Duration SMALL_TIMEOUT = Duration.ofSeconds(30);
 
     private static final int PART = 8_192;
@@ -44,8 +44,8 @@ public final class RequestBodyReader {
     private final int bytesMax;
     private final Duration timeout;
     private final Supplier<HttpProblem> tooSlow;
-    private final long announced;
-    private final long begun = System.nanoTime();
+    private final long contentLength;
+    private final long startNanos = System.nanoTime();
     private byte[] bytes;
     private int length;
 
@@ -54,21 +54,24 @@ public final class RequestBodyReader {
         this.bytesMax = bytesMax;
         this.timeout = timeout;
         this.tooSlow = tooSlow;
-        this.announced = request.getLength();
-        if (announced > bytesMax) {
+        this.contentLength = request.getLength();
+        if (contentLength > bytesMax) {
             throw tooLong(bytesMax);
         }
         this.memory = RequestMemory.of(ctx);
-        memory.checkRoomForBody(announced);
-        this.bytes = new byte[announced >= 0 ? (int) Math.min(announced, SMALL) : PART];
+        memory.checkRoomForBody(contentLength);
+        this.bytes = new byte[contentLength >= 0 ? (int) Math.min(contentLength, SMALL) : PART];
     }
 
-    /** Calls the handler once the body has arrived. It can have up to {@link #SMALL} bytes. */
+    /** Wraps a handler so that it runs once a JSON body of at most {@link #SMALL} bytes has arrived. */
     public static Handler small(Handler next) {
         return first(SMALL, SMALL_TIMEOUT, next);
     }
 
-    /** Calls the handler if the body is missing or an empty object. The handler would ignore anything else. */
+    /**
+     * Wraps the handler of a route that takes no body fields. Any body other than an empty JSON object is rejected,
+     * because the handler would silently ignore it.
+     */
     public static Handler withoutFields(Handler next) {
         return ofAnyType(SMALL, ctx -> {
             JsonBody unused = JsonBody.of(of(ctx));
@@ -76,21 +79,24 @@ public final class RequestBodyReader {
         });
     }
 
-    /** As {@link #small}, with another maximum length. */
+    /** Wraps a handler so that it runs once a JSON body of at most {@code bytesMax} bytes has arrived. */
     public static Handler first(int bytesMax, Handler next) {
         return first(bytesMax, SMALL_TIMEOUT, next);
     }
 
-    /** As {@link #small}, for a body with keys and values. */
+    /**
+     * Wraps a handler so that it runs once a JSON body has arrived, within the configured size and time limits. Used
+     * for bodies that contain keys and values.
+     */
     public static Handler first(ServerConfig config, Handler next) {
         return first(config.get(LimitSettings.BODY_SIZE), config.get(LimitSettings.BODY_TIMEOUT), next);
     }
 
     /**
-     * Calls the handler once the body has arrived. Its type must be JSON; clients other than browsers may omit the
-     * type.
+     * Wraps a handler so that it runs once the body has arrived. The {@code Content-Type} must be JSON, but clients
+     * other than browsers may omit it.
      *
-     * @param bytesMax maximum length of the body
+     * @param bytesMax the maximum length of the body
      * @param timeout how long the body may take to arrive
      */
     private static Handler first(int bytesMax, Duration timeout, Handler next) {
@@ -101,29 +107,32 @@ public final class RequestBodyReader {
         };
     }
 
-    /** As {@link #first(int, Handler)}, whatever the type of the body is. */
+    /**
+     * Wraps a handler so that it runs once a body of any media type, and of at most {@code bytesMax} bytes, has
+     * arrived.
+     */
     public static Handler ofAnyType(int bytesMax, Handler next) {
         return ofAnyType(bytesMax, SMALL_TIMEOUT, () -> HttpProblem.invalid("the body arrived too slowly"), next);
     }
 
     /**
-     * Calls the handler once the body has arrived, whatever its type is.
+     * Wraps a handler so that it runs once a body of any media type has arrived.
      *
-     * @param tooSlow the answer to a body that takes longer than the timeout
+     * @param tooSlow supplies the error for a body that does not arrive within the timeout
      */
     public static Handler ofAnyType(int bytesMax, Duration timeout, Supplier<HttpProblem> tooSlow, Handler next) {
         return ctx -> {
             RequestBodyReader body = new RequestBodyReader(ctx, bytesMax, timeout, tooSlow);
             if (body.read()) {
-                ctx.attribute(BYTES, body.whole());
+                ctx.attribute(BYTES, body.body());
                 next.handle(ctx);
             } else {
-                ctx.future(() -> body.rest(ctx, next));
+                ctx.future(() -> body.readAsync(ctx, next));
             }
         };
     }
 
-    /** The body that was read before the request's handler was called. */
+    /** Returns the request's body. The route's handler must be wrapped by one of this class's methods. */
     public static byte[] of(Context ctx) {
         byte[] bytes = ctx.attribute(BYTES);
         if (bytes == null) {
@@ -132,7 +141,10 @@ public final class RequestBodyReader {
         return bytes;
     }
 
-    /** Whether the body arrived after the headers. The server does not limit the time of such a response by itself. */
+    /**
+     * Returns whether the body had to be awaited after the headers arrived. Such a request no longer has the server's
+     * request timeout, so its handler must apply one itself.
+     */
     public static boolean cameLate(Context ctx) {
         return ctx.attribute(LATE) != null;
     }
@@ -147,7 +159,7 @@ public final class RequestBodyReader {
                             + ": send the header Content-Type: application/json");
         }
         if (type == null && isSent(ctx) && ctx.header("Origin") != null) {
-            // Any page can make a browser send such a body without asking the server first.
+            // Any web page can make a browser send an untyped body without a CORS preflight.
             throw new HttpProblem(
                     HttpProblem.Kind.UNSUPPORTED_MEDIA_TYPE,
                     "the body has no type: web pages must send the header Content-Type: application/json");
@@ -178,8 +190,8 @@ public final class RequestBodyReader {
     }
 
     /**
-     * Reads what has arrived, and returns whether that is all. Each byte restarts the connection's idle timeout, but
-     * not the timeout checked here.
+     * Reads the body bytes that are available, without blocking, and returns whether the body is complete. It checks
+     * the body timeout itself, because every byte resets the connection's idle timeout.
      */
     private boolean read() {
         for (; ; ) {
@@ -191,74 +203,74 @@ public final class RequestBodyReader {
             if (failure != null) {
                 throw failure instanceof TimeoutException || failure.getCause() instanceof TimeoutException
                         ? tookTooLong()
-                        : cutShort();
+                        : truncated();
             }
             try {
-                take(chunk.getByteBuffer());
+                append(chunk.getByteBuffer());
             } finally {
                 chunk.release();
             }
             if (chunk.isLast()) {
-                if (length < announced) {
-                    throw cutShort();
+                if (length < contentLength) {
+                    throw truncated();
                 }
                 return true;
             }
-            if (System.nanoTime() - begun > timeout.toNanos()) {
+            if (System.nanoTime() - startNanos > timeout.toNanos()) {
                 throw tooSlow.get();
             }
         }
     }
 
-    private void take(ByteBuffer part) {
+    private void append(ByteBuffer part) {
         int more = part.remaining();
         if (more > bytesMax - length) {
             throw tooLong(bytesMax);
         }
         memory.countBodyAs(length + more);
         if (length + more > bytes.length) {
-            long most = announced >= 0 ? announced : bytesMax;
-            bytes = Arrays.copyOf(bytes, (int) Math.max(length + more, Math.min(most, 2L * bytes.length)));
+            long capacityMax = contentLength >= 0 ? contentLength : bytesMax;
+            bytes = Arrays.copyOf(bytes, (int) Math.max(length + more, Math.min(capacityMax, 2L * bytes.length)));
         }
         part.get(bytes, length, more);
         length += more;
     }
 
-    private byte[] whole() {
+    private byte[] body() {
         return length == bytes.length ? bytes : Arrays.copyOf(bytes, length);
     }
 
-    /** Reads the rest as it arrives, and then calls the handler. */
-    private CompletableFuture<@Nullable Void> rest(Context ctx, Handler next) {
+    /** Reads the remainder of the body asynchronously, and then calls the handler on a request thread. */
+    private CompletableFuture<@Nullable Void> readAsync(Context ctx, Handler next) {
         ctx.attribute(LATE, true);
-        JettyAccess.liftTimeLimit(ctx); // The body has a timeout of its own, and so has what follows.
+        JettyAccess.liftTimeLimit(ctx); // The body and the handler have their own timeouts.
         EndPoint connection = request.getConnectionMetaData().getConnection().getEndPoint();
         long idle = connection.getIdleTimeout();
         connection.setIdleTimeout(Math.min(idle, timeout.toMillis()));
-        CompletableFuture<@Nullable Void> came = new CompletableFuture<>();
-        request.demand(() -> more(came));
-        return came.handleAsync(
+        CompletableFuture<@Nullable Void> bodyRead = new CompletableFuture<>();
+        request.demand(() -> onReadable(bodyRead));
+        return bodyRead.handleAsync(
                 (nothing, failure) -> {
                     connection.setIdleTimeout(idle);
                     if (failure != null) {
                         throw new CompletionException(failure);
                     }
-                    ctx.attribute(BYTES, whole());
+                    ctx.attribute(BYTES, body());
                     handle(ctx, next);
                     return null;
                 },
                 threads(ctx));
     }
 
-    private void more(CompletableFuture<@Nullable Void> came) {
+    private void onReadable(CompletableFuture<@Nullable Void> bodyRead) {
         try {
             if (read()) {
-                came.complete(null);
+                bodyRead.complete(null);
             } else {
-                request.demand(() -> more(came));
+                request.demand(() -> onReadable(bodyRead));
             }
         } catch (RuntimeException e) {
-            came.completeExceptionally(e);
+            bodyRead.completeExceptionally(e);
         }
     }
 
@@ -271,8 +283,8 @@ public final class RequestBodyReader {
     }
 
     /**
-     * The threads that serve requests. A handler must not run on the thread that completes a request's future, which
-     * others wait for.
+     * Returns the executor for request handlers, which may block. A handler must not run on the thread that completes a
+     * request's future, because other requests wait for that thread.
      */
     static Executor threads(Context ctx) {
         Request request = JettyAccess.request(ctx);
@@ -281,7 +293,10 @@ public final class RequestBodyReader {
         return virtual == null ? pool : virtual;
     }
 
-    /** A server that is stopping waits only a second. */
+    /**
+     * Returns the error for a body whose connection has timed out. A stopping server shortens the idle timeout to one
+     * second, so in that case the error is a retryable 503.
+     */
     private HttpProblem tookTooLong() {
         return request.getConnectionMetaData().getConnector().getServer().isRunning()
                 ? tooSlow.get()
@@ -291,7 +306,7 @@ public final class RequestBodyReader {
                         .retryAfter(1);
     }
 
-    private static HttpProblem cutShort() {
+    private static HttpProblem truncated() {
         return HttpProblem.invalid("the body ended before its announced length");
     }
 

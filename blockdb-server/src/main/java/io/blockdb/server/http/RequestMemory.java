@@ -13,11 +13,11 @@ import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the memory of one request against the server's budget: its body, the values that it reads, and its response.
- * What does not fit is refused, and the client can repeat the request. Small amounts are free, because the numbers of
- * threads and connections limit them.
+ * Reserves the memory of one request from the server's {@link MemoryBudget}: for its body, the values that it reads,
+ * and its response. A request that does not fit is rejected with 429, or with 413 if it can never fit. Small amounts
+ * are not counted, because the limits on threads and connections already bound them.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe. Only one thread at a time may use an instance.
  */
 public final class RequestMemory {
     private static final int SMALL_BODY = 16 << 10;
@@ -25,10 +25,13 @@ public final class RequestMemory {
     private static final int SMALL_PART = 2 * ChunkedResponseWriter.PART;
     private static final int SMALL_TARGET = 512;
 
-    /** A body is in memory as received, as strings, and as the bytes decoded from them. */
+    /**
+     * The memory reserved per byte of body. A body exists as received, as strings, and as the bytes decoded from those
+     * strings.
+     */
     private static final int BODY_COPIES = 4;
 
-    /** A value is in memory as stored, and as text. */
+    /** The memory reserved per byte of a value that is read. A value exists both as stored and as text. */
     private static final int VALUE_COPIES = 2;
 
     private static final Pattern POSTED_READ =
@@ -44,7 +47,7 @@ public final class RequestMemory {
     private final MemoryBudget.Account response;
     private long responseLength;
     private boolean written;
-    private @Nullable Runnable endTurn;
+    private @Nullable Runnable releasePermit;
 
     RequestMemory(Context ctx, MemoryBudget budget, RequestLimits limits) {
         this.ctx = ctx;
@@ -56,88 +59,103 @@ public final class RequestMemory {
         ctx.attribute(ATTRIBUTE, this);
     }
 
-    /** The memory of a request that is counted. */
+    /** Returns the memory accounting of a request. Health checks have none, and must not call this. */
     public static RequestMemory of(Context ctx) {
         return Objects.requireNonNull(ctx.attribute(ATTRIBUTE), "this request is not counted");
     }
 
-    /** Refuses a body that has no room now, before the client sends it. Its bytes count only once they arrive. */
+    /**
+     * Rejects a body whose declared length does not fit in the budget now, before the client sends it. Nothing stays
+     * reserved: the bytes count only once they arrive.
+     */
     void checkRoomForBody(long length) {
         countBodyAs(length);
         body.close();
     }
 
     /**
-     * Counts the body as one of at least this length. A body grows while it arrives, and when it is unpacked or parsed.
+     * Increases the body's reservation to cover {@code length} bytes. Called repeatedly, as the body arrives, and as it
+     * is decompressed or parsed.
      */
     public void countBodyAs(long length) {
-        // One body of the largest size always fits if no other request takes memory.
-        long missing = Math.min(BODY_COPIES * length, budget.largest()) - body.held();
-        if (length > SMALL_BODY && missing > 0) {
-            take(body, missing, "too many large bodies are in transit");
+        // Cap the reservation, so that a body of the maximum size fits if no other request holds memory.
+        long shortfall = Math.min(BODY_COPIES * length, budget.largest()) - body.held();
+        if (length > SMALL_BODY && shortfall > 0) {
+            reserve(body, shortfall, "too many large bodies are in transit");
         }
     }
 
     /**
-     * Says that the request has changed the database. A refusal would now invite a repeat. So the response takes over
-     * the memory of the body, and is sent even if that is too little.
+     * Records that the request has modified the database. Its response is then never rejected for lack of memory,
+     * because that would make the client repeat the write. The response takes over the body's reservation, and is sent
+     * even if that is too small.
      */
     public void markWritten() {
         written = true;
     }
 
-    /** Counts a request that becomes a stream. It keeps its path and its query, with a key, until the stream ends. */
+    /**
+     * Reserves memory for the path and query of a change stream request. They can contain a long key, and stay in
+     * memory until the stream ends.
+     */
     public void countStream() {
         String query = ctx.queryString();
         int length = ctx.path().length() + (query == null ? 0 : query.length());
         if (length > SMALL_TARGET) {
-            MemoryBudget.Account kept = budget.forState();
-            take(kept, (long) BODY_COPIES * length, "too many watchers have long keys");
-            Request.addCompletionListener(JettyAccess.request(ctx), failure -> kept.close());
+            MemoryBudget.Account account = budget.forState();
+            reserve(account, (long) BODY_COPIES * length, "too many watchers have long keys");
+            Request.addCompletionListener(JettyAccess.request(ctx), failure -> account.close());
         }
     }
 
-    /** Counts a value before it is read. */
+    /** Reserves memory for a value of {@code length} bytes, before the value is read. */
     public void countValue(int length) {
         if (length > SMALL_VALUE) {
-            take(values, (long) VALUE_COPIES * length, "other requests are using the memory for reads");
+            reserve(values, (long) VALUE_COPIES * length, "other requests are using the memory for reads");
         }
     }
 
     /**
-     * Counts a part of a streamed response in place of its values. Escapes can make it six times as long as they are.
+     * Increases the reservation for values so that it covers a streamed response chunk of {@code length} bytes. JSON
+     * escapes can make a chunk six times as long as its values.
      */
     void countPartAs(int length) {
-        long missing = length - SMALL_PART - values.held();
-        if (missing > 0) {
-            take(values, missing, "too many large responses are in transit");
+        long shortfall = length - SMALL_PART - values.held();
+        if (shortfall > 0) {
+            reserve(values, shortfall, "too many large responses are in transit");
         }
     }
 
-    /** Releases the values that were read so far, because they were sent. */
+    /** Releases the memory of the values read so far. Called once a streamed response has sent them. */
     void releaseValues() {
         values.close();
     }
 
-    /** As {@link RequestLimits#awaitTurn}. The turn lasts until the response is complete. */
+    /**
+     * Waits for one of the few permits to build a response of unknown size ({@link RequestLimits#awaitTurn}), unless
+     * the request already has one. The permit is held until the response has been built.
+     */
     public void awaitTurn() {
-        if (endTurn == null) {
-            endTurn = limits.awaitTurn();
+        if (releasePermit == null) {
+            releasePermit = limits.awaitTurn();
         }
     }
 
-    /** Counts more bytes of the response. They stay in memory until the client has them, or the connection is lost. */
+    /**
+     * Reserves memory for further bytes of the response. The reservation lasts until the response has been sent, or the
+     * connection is lost.
+     */
     void countResponse(long more) {
         responseLength += more;
-        long missing = responseLength - HttpResponseSender.AT_ONCE - response.held();
-        if (missing > 0) {
+        long shortfall = responseLength - HttpResponseSender.AT_ONCE - response.held();
+        if (shortfall > 0) {
             boolean first = response.held() == 0;
-            long bytes = Math.max(missing, HttpResponseSender.AT_ONCE);
+            long bytes = Math.max(shortfall, HttpResponseSender.AT_ONCE);
             if (written) {
                 body.give(bytes);
                 boolean unused = response.tryTake(bytes);
             } else {
-                take(response, bytes, "too many large responses are in transit");
+                reserve(response, bytes, "too many large responses are in transit");
             }
             if (first && response.held() > 0) {
                 Request.addCompletionListener(JettyAccess.request(ctx), failure -> response.close());
@@ -146,7 +164,8 @@ public final class RequestMemory {
     }
 
     /**
-     * Counts the part of a response that was not counted while it was written. The answer to a write is never refused.
+     * Reserves memory for those bytes of a finished response that were not counted while it was built. The response to
+     * a write is never rejected.
      */
     static void countWhole(Context ctx, int length) {
         RequestMemory memory = ctx.attribute(ATTRIBUTE);
@@ -157,7 +176,7 @@ public final class RequestMemory {
         }
     }
 
-    /** A stream that counts the response that is written through it. */
+    /** Wraps a stream so that all bytes written to it are counted as part of the response. */
     OutputStream counting(OutputStream out) {
         return new OutputStream() {
             @Override
@@ -174,26 +193,29 @@ public final class RequestMemory {
         };
     }
 
-    private void take(MemoryBudget.Account account, long bytes, String why) {
+    private void reserve(MemoryBudget.Account account, long bytes, String reason) {
         if (!account.canEverHold(body.held() + values.held() + response.held() + bytes)) {
             throw MemoryBudget.tooLarge("this request");
         }
         if (!account.tryTake(bytes)) {
-            throw refusal(why);
+            throw rejection(reason);
         }
     }
 
-    private static HttpProblem refusal(String why) {
-        return new HttpProblem(HttpProblem.Kind.RATE_LIMITED, why + ": repeat the request later").retryAfter(1);
+    private static HttpProblem rejection(String reason) {
+        return new HttpProblem(HttpProblem.Kind.RATE_LIMITED, reason + ": repeat the request later").retryAfter(1);
     }
 
-    /** Releases all but the response, once that is complete. */
+    /**
+     * Releases the memory of the body and values, and the permit from {@link #awaitTurn}. The response's memory stays
+     * reserved until it has been sent.
+     */
     void release() {
         body.close();
         values.close();
-        if (endTurn != null) {
-            endTurn.run();
-            endTurn = null;
+        if (releasePermit != null) {
+            releasePermit.run();
+            releasePermit = null;
         }
     }
 }

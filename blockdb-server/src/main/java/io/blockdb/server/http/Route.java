@@ -5,26 +5,29 @@ import io.javalin.http.HandlerType;
 import java.util.List;
 
 /**
- * A route of the API.
+ * A route of the HTTP API.
  *
- * @param method its HTTP method
- * @param template its path; {@code {name}} matches a segment, {@code <key>} at the end matches the rest
- * @param access the rights that it requires
- * @param forms the media types of its response, the default first
+ * @param method the HTTP method
+ * @param template the path template; {@code {name}} matches one segment, and {@code <key>} at the end matches the
+ *     remaining path
+ * @param access the permissions that the caller needs
+ * @param forms the media types in which the response is available, the default first
  * @param handler handles the requests
  */
 public record Route(HandlerType method, String template, RouteAccess access, List<String> forms, Handler handler) {
-    /** Copies the list. */
     public Route {
         forms = List.copyOf(forms);
     }
 
-    /** A route that answers with JSON. */
+    /** Creates a route that responds only with JSON. */
     public Route(HandlerType method, String template, RouteAccess access, Handler handler) {
         this(method, template, access, List.of(ContentNegotiation.JSON), handler);
     }
 
-    /** The handler, preceded by a check that the client accepts one of the media types. */
+    /**
+     * Returns the route's handler, preceded by content negotiation: a client that accepts none of the route's media
+     * types gets 406.
+     */
     Handler negotiated() {
         return ctx -> {
             if (forms.size() > 1) {

@@ -2,16 +2,22 @@ package io.blockdb.server.http;
 
 import io.javalin.security.RouteRole;
 
-/** The rights that a route requires of its caller. Rights to a single table are checked by the route itself. */
+/**
+ * The permissions that a route requires of its caller. Permissions on individual tables are checked later, when the
+ * route accesses them.
+ */
 public enum RouteAccess implements RouteRole {
-    /** None: anybody may call it. */
+    /** No permission is needed, and credentials are not checked. */
     OPEN,
-    /** Authentication, if reads require it. */
+    /** The caller must be authenticated if the settings require that for reads. */
     READ,
-    /** Authentication. The route checks which tables the caller may write to and read from. */
+    /** The caller must be authenticated. Permissions to read and write each table are checked when it is accessed. */
     WRITE,
-    /** The right to audit: headers and leaf data of all tables, but no client values. */
+    /**
+     * The caller needs audit permission, which covers block headers and Merkle leaves of all tables, but no client
+     * values.
+     */
     AUDIT,
-    /** The right to administrate. */
+    /** The caller must be an administrator. */
     ADMIN
 }

@@ -15,19 +15,24 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A response that stays open. Jetty's asynchronous write passes the bytes to the connection, so that no thread waits.
- * The servlet's output stream is not used, because it would keep a buffer for every connection.
+ * A server-sent events (SSE) response, which stays open to deliver a change stream. It uses Jetty's asynchronous
+ * writes, so no thread blocks on the client. The servlet's output stream is not used, because it would keep a buffer
+ * for every connection.
  *
- * <p>Threading: as {@link EventSink}.
+ * <p>Threading: only one thread at a time may call {@link #write}, and only after the previous write has completed. Any
+ * thread may call the other methods of {@link EventSink}.
  */
 public final class SseResponse implements EventSink, AsyncListener {
     private final ServletContextResponse response;
-    /** Kept from the beginning: once this request is over, the response object may belong to another one. */
+    /**
+     * The request's connection. It is captured at the start, because Jetty may reuse the response object once the
+     * request ends.
+     */
     private final EndPoint endPoint;
 
     private final Executor threads;
     private final CompletableFuture<@Nullable Void> over = new CompletableFuture<>();
-    private volatile @Nullable Runnable lost;
+    private volatile @Nullable Runnable onConnectionLost;
 
     private SseResponse(ServletContextResponse response) {
         this.response = response;
@@ -35,7 +40,7 @@ public final class SseResponse implements EventSink, AsyncListener {
         this.threads = response.getRequest().getComponents().getExecutor();
     }
 
-    /** Starts the response of an asynchronous request. From now on, it has no time limit. */
+    /** Starts an event stream as the response to an asynchronous request, and removes the request timeout. */
     public static SseResponse begin(Context ctx) {
         SseResponse stream = new SseResponse(ServletContextResponse.getServletContextResponse(ctx.res()));
         AsyncContext async = ctx.req().getAsyncContext();
@@ -45,29 +50,29 @@ public final class SseResponse implements EventSink, AsyncListener {
         return stream;
     }
 
-    /** Sets the status and headers of a stream. */
+    /** Sets the status and headers of an event stream. */
     public static void headers(Context ctx) {
         ctx.status(200);
         ctx.contentType(SseRetryResponse.TYPE);
         ctx.header("X-Accel-Buffering", "no");
     }
 
-    /** Completes when the stream is over. */
+    /** Returns a future that completes when the stream has ended, for whatever reason. */
     public CompletableFuture<@Nullable Void> over() {
         return over;
     }
 
-    /** Runs a task when the connection is lost; at once if it already is. */
+    /** Registers a task to run when the connection is lost. If the stream has already ended, the task runs at once. */
     public void whenLost(Runnable task) {
-        lost = task;
+        onConnectionLost = task;
         if (over.isDone()) {
             task.run();
         }
     }
 
     @Override
-    public void write(ByteBuffer bytes, WriteCallback answer) {
-        response.write(false, bytes, Callback.from(() -> answer.onWriteComplete(null), answer::onWriteComplete));
+    public void write(ByteBuffer bytes, WriteCallback callback) {
+        response.write(false, bytes, Callback.from(() -> callback.onWriteComplete(null), callback::onWriteComplete));
     }
 
     @Override
@@ -75,7 +80,10 @@ public final class SseResponse implements EventSink, AsyncListener {
         complete();
     }
 
-    /** Ending the request takes a while, and the caller may have other clients to serve. */
+    /**
+     * Ends the request on a pool thread, because that takes a while, and the calling thread may have other streams to
+     * serve.
+     */
     private void complete() {
         threads.execute(() -> over.complete(null));
     }
@@ -89,7 +97,7 @@ public final class SseResponse implements EventSink, AsyncListener {
     @Override
     public void onError(AsyncEvent event) {
         over.complete(null);
-        Runnable task = lost;
+        Runnable task = onConnectionLost;
         if (task != null) {
             task.run();
         }
@@ -102,7 +110,7 @@ public final class SseResponse implements EventSink, AsyncListener {
 
     @Override
     public void onComplete(AsyncEvent event) {
-        // Nothing to do: complete() was called here.
+        // Nothing to do: this class has itself completed the request.
     }
 
     @Override

@@ -10,27 +10,29 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
 /**
- * A file that browsers load, with headers that make them enforce what it may do.
+ * A static file for browsers, which is served with an ETag and restrictive security headers.
  *
- * @param gzip the compressed bytes, so that they are not compressed again for each request
- * @param policy its Content-Security-Policy
- * @param tag its entity tag, derived from its bytes
+ * @param gzip the precompressed bytes, so that they are not compressed again for each request
+ * @param policy the Content-Security-Policy
+ * @param tag the ETag, derived from the bytes
  */
 public record StaticFile(byte[] bytes, byte[] gzip, String type, String policy, String tag) {
     public static final String HTML = "text/html; charset=utf-8";
 
-    /** A page may load its own files and call this server, nothing else (Content Security Policy Level 3). */
+    /** The default Content-Security-Policy: a page may only load files from this server and call this server. */
     static final String POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
             + " img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
     private static final int TAG_BYTES = 8;
 
-    /** The policy of a page that may also call one other origin. */
+    /** Returns the default Content-Security-Policy, extended to allow calls to one other origin. */
     public static String policyCalling(String origin) {
         return POLICY.replace("connect-src 'self'", "connect-src 'self' " + origin);
     }
 
-    /** Reads a resource of this package. */
+    /**
+     * Loads a classpath resource, named relative to this package, as a file with the default Content-Security-Policy.
+     */
     public static StaticFile read(String name, String type) {
         return of(text(name).getBytes(StandardCharsets.UTF_8), type, POLICY);
     }
@@ -52,7 +54,7 @@ public record StaticFile(byte[] bytes, byte[] gzip, String type, String policy, 
         return Sha256.create().digest(bytes);
     }
 
-    /** The text of a resource of this package. */
+    /** Returns the contents of a UTF-8 classpath resource, named relative to this package. */
     public static String text(String name) {
         try (InputStream in = StaticFile.class.getResourceAsStream(name)) {
             if (in == null) {
@@ -65,7 +67,7 @@ public record StaticFile(byte[] bytes, byte[] gzip, String type, String policy, 
     }
 
     public void answer(Context ctx) {
-        // Browsers keep a copy, but check it each time: a newer version of the server may have replaced it.
+        // Browsers may cache the file, but must revalidate it each time, because a server upgrade may replace it.
         ctx.header("Cache-Control", "no-cache");
         ctx.header("Content-Security-Policy", policy);
         ctx.header("Referrer-Policy", "no-referrer");

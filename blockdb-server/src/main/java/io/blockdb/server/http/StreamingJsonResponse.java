@@ -12,19 +12,19 @@ import java.nio.ByteBuffer;
 import java.util.function.BooleanSupplier;
 
 /**
- * A JSON document of any length. Each part is written when the client has taken the one before. So a slow client holds
- * no thread, and no more memory than one part.
+ * Streams a JSON response of any length. Each chunk is generated only once the previous one has been sent, so a slow
+ * client holds no thread, and only one chunk of memory.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe. Only one thread at a time may use an instance.
  */
 public final class StreamingJsonResponse implements ChunkedResponseWriter.Source {
-    /** Writes the items of a document in parts. */
+    /** Generates the fields or elements of a streamed JSON document, one chunk per call. */
     @FunctionalInterface
     public interface Items {
         /**
-         * Writes items until the part is full. Returns whether there are more.
+         * Writes items until the current chunk is full, and returns whether more items remain.
          *
-         * @param full whether the part is full; the first item is written without asking
+         * @param full tests whether the chunk is full. It is always false before the chunk's first item
          */
         boolean write(JsonGenerator json, BooleanSupplier full) throws IOException;
     }
@@ -43,22 +43,25 @@ public final class StreamingJsonResponse implements ChunkedResponseWriter.Source
         this.json = Json.generator(new Part());
     }
 
-    /** Answers with an object. The items are its fields. */
+    /** Responds with a streamed JSON object, whose fields {@code fields} writes. */
     public static void object(Context ctx, Items fields) throws IOException {
         StreamingJsonResponse document = new StreamingJsonResponse(ctx, fields);
         document.json.writeStartObject();
-        document.answer();
+        document.respond();
     }
 
-    /** Answers with an array. */
+    /** Responds with a streamed JSON array, whose elements {@code elements} writes. */
     public static void array(Context ctx, Items elements) throws IOException {
         StreamingJsonResponse document = new StreamingJsonResponse(ctx, elements);
         document.json.writeStartArray();
-        document.answer();
+        document.respond();
     }
 
-    /** A document of one part is a response like any other. What fails before the second part gets a status. */
-    private void answer() throws IOException {
+    /**
+     * Generates the first chunk, and starts the response. A document that fits in one chunk is sent as an ordinary
+     * response. Only a failure in the first chunk can still get an error status.
+     */
+    private void respond() throws IOException {
         write();
         ctx.contentType(ContentNegotiation.JSON);
         if (!more) {
@@ -76,13 +79,13 @@ public final class StreamingJsonResponse implements ChunkedResponseWriter.Source
         if (more) {
             json.flush();
         } else {
-            json.close(); // ends the object or array, too
+            json.close(); // also closes the enclosing object or array
         }
         unsent = part.stream();
     }
 
     @Override
-    public ByteBuffer next(int most) throws IOException {
+    public ByteBuffer next(int maxBytes) throws IOException {
         if (failed && unsent.available() == 0) {
             throw new IOException("the document is incomplete");
         }
@@ -93,10 +96,13 @@ public final class StreamingJsonResponse implements ChunkedResponseWriter.Source
                 fail(e);
             }
         }
-        return unsent.next(most);
+        return unsent.next(maxBytes);
     }
 
-    /** Ends the document with the problem. That is not valid JSON, so no client takes the document for complete. */
+    /**
+     * Ends a partly sent document with an error object. The result is deliberately invalid JSON, so that no client
+     * mistakes the document for complete.
+     */
     private void fail(Exception failure) {
         HttpProblem problem = ProblemMapper.of(failure, RequestIds.of(ctx));
         byte[] body = ProblemMapper.body(problem, problem.kind().status(), KeyPath.shown(ctx.path()));
@@ -109,7 +115,7 @@ public final class StreamingJsonResponse implements ChunkedResponseWriter.Source
         failed = true;
     }
 
-    /** Writes to the current part. */
+    /** An output stream that appends to the current chunk, and counts its bytes against the memory budget. */
     private final class Part extends OutputStream {
         @Override
         public void write(int next) {

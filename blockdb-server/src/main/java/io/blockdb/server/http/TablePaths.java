@@ -3,8 +3,9 @@ package io.blockdb.server.http;
 import java.util.Set;
 
 /**
- * The paths that begin with the name of a table. Some first segments belong to the server, whatever follows them, so
- * that no table can hide a route. A table with such a name is reached through {@code /api/v1} only.
+ * Defines and recognises the paths that begin with a table name, such as {@code /{table}/key/{key}}. Some first
+ * segments are reserved for the server, so that no table can shadow a route. A table with a reserved name is accessible
+ * only through {@code /api/v1}.
  */
 public final class TablePaths {
     public static final String KEY = "/{table}/key/<key>";
@@ -12,7 +13,7 @@ public final class TablePaths {
     public static final String KEYS = "/{table}/keys";
     public static final String SUBSCRIBE = "/{table}/subscribe/<key>";
 
-    /** The live feed of the API. */
+    /** The path of the API's change stream. */
     public static final String WATCH = "/api/v1/watch";
 
     private static final String ANY = "/{table}/";
@@ -20,8 +21,8 @@ public final class TablePaths {
     private static final String SUBSCRIBE_SEGMENT = "subscribe/";
 
     /**
-     * First segments of the server's own paths, with some that have no route yet. Names with a dot are files, such as
-     * {@code openapi.json}, and belong to the server too.
+     * The first path segments that are reserved for the server, including some that have no route yet. Segments with a
+     * dot, such as {@code openapi.json}, are reserved too.
      */
     static final Set<String> OF_THE_SERVER = Set.of(
             "admin",
@@ -53,33 +54,34 @@ public final class TablePaths {
 
     private TablePaths() {}
 
-    /** Whether a route's template begins with the name of a table. */
+    /** Returns whether a route's path template begins with a table name. */
     static boolean isTemplate(String template) {
         return template.startsWith(ANY);
     }
 
-    /** Whether the first segment of a path belongs to the server, and not to a table of that name. */
+    /** Returns whether a first path segment is reserved for the server, and so cannot name a table. */
     static boolean isOfTheServer(String segment) {
         return OF_THE_SERVER.contains(segment) || segment.indexOf('.') >= 0;
     }
 
-    /** Whether a path, or the template of one, leads to a live feed. */
+    /** Returns whether a path or path template is that of a change stream. */
     static boolean isFeed(String path) {
         int key = keyAt(path, 0);
         return path.equals(WATCH) || (key >= 0 && path.startsWith(SUBSCRIBE_SEGMENT, key - SUBSCRIBE_SEGMENT.length()));
     }
 
     /**
-     * Where the key begins in a target of a request whose path begins with a table; -1 if there is no key.
+     * Returns the index at which the key begins in a request target of the form {@code /{table}/key/…} or {@code
+     * /{table}/subscribe/…}; -1 for any other target.
      *
-     * @param path where the path begins
+     * @param pathStart the index at which the path begins in the target
      */
-    static int keyAt(String target, int path) {
-        int end = target.indexOf('/', path + 1);
+    static int keyAt(String target, int pathStart) {
+        int end = target.indexOf('/', pathStart + 1);
         if (end < 0) {
             return -1;
         }
-        String segment = target.substring(path + 1, end);
+        String segment = target.substring(pathStart + 1, end);
         if (segment.isEmpty() || segment.indexOf('?') >= 0 || isOfTheServer(segment)) {
             return -1;
         }

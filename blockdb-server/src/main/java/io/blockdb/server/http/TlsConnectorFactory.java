@@ -13,9 +13,9 @@ import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.server.SslConnectionFactory;
 
 /**
- * TLS in front of HTTP.
+ * Creates the Jetty connector for HTTPS, and replaces its certificates at run time.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class TlsConnectorFactory {
     private final TlsContext context;
@@ -26,21 +26,22 @@ final class TlsConnectorFactory {
         this.deadline = deadline;
     }
 
-    /** Uses other certificates for new connections. */
+    /** Replaces the certificates for new connections. */
     void replace(Certificates certificates) {
         context.replace(certificates);
     }
 
-    /** A connector that uses TLS. */
+    /** Creates a connector that serves HTTP over TLS. Plain HTTP is rejected, except for health probes. */
     ServerConnector connector(Server server, HttpConfiguration http) {
         HttpConfiguration secure = new HttpConfiguration(http);
-        // The server does not check that the client's host name matches the certificate: the client may know it by an
-        // address.
+        // Disable the SNI host check, because a client may know the server by an address that the certificate does not
+        // list.
         secure.addCustomizer(new SecureRequestCustomizer(false));
         SslConnectionFactory tls = new SslConnectionFactory(context.factory(), "http/1.1") {
             @Override
             protected SslConnection newSslConnection(Connector connector, EndPoint endPoint, SSLEngine engine) {
-                // Only gRPC's clients offer nothing but HTTP/2. All others get no choice, and speak HTTP/1.1.
+                // ALPN: select HTTP/2 only if HTTP/1.1 is not offered, as with gRPC clients. For all others, select no
+                // protocol, so that they use HTTP/1.1.
                 engine.setHandshakeApplicationProtocolSelector(
                         (same, offered) -> offered.contains("h2") && !offered.contains("http/1.1") ? "h2" : "");
                 return super.newSslConnection(connector, endPoint, engine);

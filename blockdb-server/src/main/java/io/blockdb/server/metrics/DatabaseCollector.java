@@ -32,10 +32,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Collects the metrics of the database, with one call for each scrape. While no database is open, only metrics that do
- * not need one are included.
+ * A Prometheus collector that reads the database's metrics on each scrape. While no database is open, it reports only
+ * the metrics that do not need one.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class DatabaseCollector implements MultiCollector {
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseCollector.class);
@@ -68,7 +68,7 @@ final class DatabaseCollector implements MultiCollector {
         duties.status().forEach(duty -> duty(families, duty));
         if (stats != null) {
             server(families, stats);
-            room(families, stats.disk());
+            diskCapacity(families, stats.disk());
             cache(families, stats.pageCache());
             transactions(families);
         }
@@ -81,10 +81,13 @@ final class DatabaseCollector implements MultiCollector {
         return stats;
     }
 
-    /** Returns the total of this member's replicas; null: shard 0 is not open. No other member is asked. */
+    /**
+     * Adds the metrics of each shard, from local state only. Returns the total statistics of this member's replicas, or
+     * null if shard 0 is not open.
+     */
     private @Nullable Stats allShards(MetricFamilies families, NodeShards shards) {
         Stats first = stats(node);
-        List<ReplicaStats> held = new ArrayList<>();
+        List<ReplicaStats> localReplicas = new ArrayList<>();
         for (ShardStatus status : ShardStatus.recent(shards)) {
             Node replica = shards.node(status.shard());
             Stats stats = status.shard() == 0 ? first : stats(replica);
@@ -94,10 +97,10 @@ final class DatabaseCollector implements MultiCollector {
                 openParts(families, replica);
             });
             if (stats != null) {
-                held.add(ReplicaStats.of(status.shard(), node.nodeId(), stats));
+                localReplicas.add(ReplicaStats.of(status.shard(), node.nodeId(), stats));
             }
         }
-        return first == null ? null : ReplicaStats.total(node.nodeId(), first, held);
+        return first == null ? null : ReplicaStats.total(node.nodeId(), first, localReplicas);
     }
 
     private static void replica(MetricFamilies families, Node replica, @Nullable Stats stats) {
@@ -177,7 +180,7 @@ final class DatabaseCollector implements MultiCollector {
         }
     }
 
-    /** The database's statistics; null: no database is open. */
+    /** Returns the statistics of a node's database, or null if the database is not open. */
     static @Nullable Stats stats(Node node) {
         try {
             return node.stats();
@@ -397,7 +400,7 @@ final class DatabaseCollector implements MultiCollector {
                 Long::doubleValue);
     }
 
-    private static void room(MetricFamilies families, DiskUse disk) {
+    private static void diskCapacity(MetricFamilies families, DiskUse disk) {
         families.gauge(
                         "blockdb_disk_free_bytes",
                         "Free disk space, including the ledger's volume if it is separate.",

@@ -8,13 +8,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out when the newest checkpoint was signed. This is the modification time of the file that records it, which is
- * written with each signature.
+ * Determines when the newest checkpoint was signed, from the modification time of {@code keys/ANCHOR}, which is written
+ * with each signature.
  */
 public final class LastCheckpointTime {
     private LastCheckpointTime() {}
 
-    /** The time in microseconds since the Unix epoch; null: no checkpoint was signed. */
+    /** Returns when the newest checkpoint was signed, in microseconds since the Unix epoch; null if there is none. */
     public static @Nullable Long micros(Stats stats) throws IOException {
         if (stats.signedBlocks() == 0) {
             return null;

@@ -15,9 +15,9 @@ import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Collects metric families for one scrape. Names of counters are given without the suffix {@code _total}.
+ * Builds the Prometheus metric families of one scrape. Counter names are given without the suffix {@code _total}.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class MetricFamilies {
     private static final double NANOS_PER_SECOND = 1e9;
@@ -27,7 +27,7 @@ final class MetricFamilies {
     private final List<MetricSnapshot> histograms = new ArrayList<>();
     private Labels common = Labels.EMPTY;
 
-    /** Gives the label {@code shard} to the gauges and counters that a task adds. */
+    /** Runs a task, and adds the label {@code shard} to the gauges and counters that the task adds. */
     void ofShard(int shard, Runnable task) {
         common = Labels.of("shard", Integer.toString(shard));
         task.run();
@@ -39,19 +39,18 @@ final class MetricFamilies {
                 name, unused -> GaugeSnapshot.builder().name(name).help(help));
     }
 
-    /** A value that can go up and down. */
+    /** Adds a gauge sample. */
     MetricFamilies gauge(String name, String help, double value) {
         family(name, help).dataPoint(point(common, value));
         return this;
     }
 
-    /** A value with labels of its own. */
+    /** Adds a gauge sample with exactly the given labels, even inside {@link #ofShard}. */
     MetricFamilies gauge(String name, String help, Labels labels, double value) {
         family(name, help).dataPoint(point(labels, value));
         return this;
     }
 
-    /** A whole number that can go up and down. */
     MetricFamilies gauge(String name, String help, long value) {
         return gauge(name, help, (double) value);
     }
@@ -63,7 +62,7 @@ final class MetricFamilies {
                 .build();
     }
 
-    /** A family of values with one label. */
+    /** Adds one gauge sample for each map entry, with the entry's key as the value of {@code label}. */
     <T> MetricFamilies gauges(
             String name, String help, String label, Map<String, T> values, ToDoubleFunction<T> value) {
         GaugeSnapshot.Builder family = family(name, help);
@@ -71,7 +70,7 @@ final class MetricFamilies {
         return this;
     }
 
-    /** A value that only goes up while the database is open. */
+    /** Adds a counter sample. Its value must not decrease while the database is open. */
     MetricFamilies counter(String name, String help, double value) {
         counters.computeIfAbsent(
                         name, unused -> CounterSnapshot.builder().name(name).help(help))
@@ -82,12 +81,11 @@ final class MetricFamilies {
         return this;
     }
 
-    /** A whole number that only goes up while the database is open. */
     MetricFamilies counter(String name, String help, long value) {
         return counter(name, help, (double) value);
     }
 
-    /** A distribution of durations, in seconds. */
+    /** Adds a histogram of durations in seconds, with one series for each set of labels. */
     MetricFamilies histogram(String name, String help, Map<Labels, Timings.Histogram> recorded) {
         HistogramSnapshot.Builder family =
                 HistogramSnapshot.builder().name(name).help(help);
@@ -100,7 +98,7 @@ final class MetricFamilies {
         return this;
     }
 
-    /** Upper bounds of the buckets in seconds. The last one is infinite. */
+    /** Returns the upper bounds of the histogram buckets, in seconds. The last bound is infinite. */
     static List<Double> bounds() {
         List<Double> bounds = new ArrayList<>();
         for (long nanos : Timings.boundsNanos()) {

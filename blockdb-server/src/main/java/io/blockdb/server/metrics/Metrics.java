@@ -33,9 +33,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All metrics of a server: database, requests and JVM. docs/reference/metrics.md describes them.
+ * The Prometheus registry of a server, with its database, request and JVM metrics. docs/reference/metrics.md describes
+ * them.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class Metrics implements AutoCloseable {
     /** The media type of {@link #scrape}. */
@@ -47,15 +48,14 @@ public final class Metrics implements AutoCloseable {
     private final Timings timings;
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final RequestMetrics requests;
-    private final JvmGcMetrics collections = new JvmGcMetrics();
+    private final JvmGcMetrics gcMetrics = new JvmGcMetrics();
 
     /**
-     * Creates the metrics of a node.
+     * Registers the metrics of a node and of the JVM.
      *
-     * @param node the node
-     * @param timings the timings that the node's database records to
-     * @param warnings the current warnings
-     * @param duties the background work
+     * @param timings the latency histograms that the node's database updates
+     * @param warnings the active warnings for the operator
+     * @param duties the server's background tasks
      * @param version the server's version
      */
     public Metrics(Node node, Timings timings, Warnings warnings, NodeDuties duties, String version) {
@@ -74,7 +74,7 @@ public final class Metrics implements AutoCloseable {
         new ClassLoaderMetrics().bindTo(registry);
         new JvmMemoryMetrics().bindTo(registry);
         new JvmThreadMetrics().bindTo(registry);
-        collections.bindTo(registry);
+        gcMetrics.bindTo(registry);
         new ProcessorMetrics().bindTo(registry);
         counter("process_cpu_seconds", "CPU time used by this process.", Metrics::cpuSeconds);
         new UptimeMetrics().bindTo(registry);
@@ -92,24 +92,24 @@ public final class Metrics implements AutoCloseable {
     }
 
     /**
-     * Records a request that was answered.
+     * Records a completed request in the request metrics.
      *
-     * @param route the template of its route; empty if there was none
-     * @param method its HTTP method
+     * @param route the path template of the matched route; empty if there is none
+     * @param method the HTTP method
      * @param status the status of the response
-     * @param nanos its duration in nanoseconds
-     * @param bodyBytes size of the response body in bytes
+     * @param nanos the duration of the request
+     * @param bodyBytes the size of the response body
      */
     public void observe(String route, String method, int status, long nanos, long bodyBytes) {
         requests.observe(route, method, status, nanos, bodyBytes);
     }
 
     /**
-     * Adds a metric that can go up and down.
+     * Registers a gauge.
      *
-     * @param name its full name
-     * @param help its description, in one sentence
-     * @param value provides its value at each scrape
+     * @param name the full metric name
+     * @param help the description, in one sentence
+     * @param value provides the value at each scrape
      */
     public void gauge(String name, String help, DoubleSupplier value) {
         registry.getPrometheusRegistry()
@@ -123,7 +123,7 @@ public final class Metrics implements AutoCloseable {
     }
 
     /**
-     * Adds a metric with several series.
+     * Registers a gauge with several labelled series.
      *
      * @param series provides the value for each set of labels at each scrape
      */
@@ -140,11 +140,11 @@ public final class Metrics implements AutoCloseable {
     }
 
     /**
-     * Adds a metric that only goes up.
+     * Registers a counter.
      *
-     * @param name its name without the suffix {@code _total}
-     * @param help its description, in one sentence
-     * @param value provides its value at each scrape
+     * @param name the metric name without the suffix {@code _total}
+     * @param help the description, in one sentence
+     * @param value provides the value at each scrape
      */
     public void counter(String name, String help, DoubleSupplier value) {
         registry.getPrometheusRegistry()
@@ -157,17 +157,17 @@ public final class Metrics implements AutoCloseable {
                         .build());
     }
 
-    /** All metrics in the text format of Prometheus. */
+    /** Returns all metrics in the Prometheus text format. */
     public String scrape() {
         return registry.scrape(CONTENT_TYPE);
     }
 
-    /** The number of requests by method, route and status: {@code "GET /api/v1/get/<key> 200"}. */
+    /** Returns the request counts, keyed by method, route and status, such as {@code "GET /api/v1/get/<key> 200"}. */
     public SortedMap<String, Long> requests() {
         return requests.counts();
     }
 
-    /** The durations of the stages of commits and reads, by name. */
+    /** Returns a latency summary for each timed stage of the storage engine, keyed by the stage's lower-case name. */
     public Map<String, TimeSummary> stages() {
         Map<String, TimeSummary> stages = new LinkedHashMap<>();
         for (Timings.Stage stage : Timings.Stage.values()) {
@@ -176,27 +176,31 @@ public final class Metrics implements AutoCloseable {
         return stages;
     }
 
-    /** The database's statistics; null: no database is open. */
+    /** Returns the database's statistics, or null if the database is not open. */
     public @Nullable Stats stats() {
         return DatabaseCollector.stats(node);
     }
 
-    /** As {@link Node#clocks}. */
+    /**
+     * Returns the node's time and the machine's time, together with the given timestamp of the newest block. All are in
+     * microseconds since the Unix epoch.
+     */
     public Clocks clocks(long newestBlock) {
         return node.clocks(newestBlock);
     }
 
-    /** Stops measuring. */
+    /** Closes the registry, and stops listening for garbage collections. */
     @Override
     public void close() {
-        try (collections) {
+        try (gcMetrics) {
             registry.close();
         }
     }
 
     /**
-     * Renames two of Micrometer's metrics to follow Prometheus' naming rules: seconds instead of nanoseconds, and no
-     * suffix {@code _count} outside of histograms.
+     * Enforces Prometheus' naming rules on two Micrometer metrics. It drops the CPU time in nanoseconds, which
+     * {@code process_cpu_seconds} replaces, and renames the CPU count, because the suffix {@code _count} is reserved
+     * for histograms.
      */
     private static final class PrometheusNameFilter implements MeterFilter {
         @Override

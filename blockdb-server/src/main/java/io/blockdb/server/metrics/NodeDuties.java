@@ -14,10 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All background work of a server: its own duties, and those of each database that it has open. Health and metrics show
- * this list.
+ * The background tasks (duties) of a server: its own, and those of each database that it has open. Health checks and
+ * metrics report their status.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class NodeDuties implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeDuties.class);
@@ -27,39 +27,47 @@ public final class NodeDuties implements AutoCloseable {
     private final Map<Integer, Duties> ofShards = new ConcurrentHashMap<>();
 
     /**
-     * A duty, and where it runs.
+     * The status of a background task, with the member and shard on which it runs.
      *
-     * @param shard null without shards, and for a duty of the whole server
+     * @param shard null if the database has no shards, or the task concerns the whole server
      */
     public record Located(String nodeId, @Nullable Integer shard, DutyStatus status) {
-        /** What is wrong and where, as a sentence; null if nothing is. */
+        /**
+         * Returns a sentence that describes the task's problem, naming the shard and member if there is a shard; null
+         * if the task has no problem.
+         */
         public @Nullable String problem() {
             String problem = status.problem();
             return problem == null || shard == null ? problem : "shard " + shard + " on " + nodeId + ": " + problem;
         }
 
-        /** As {@link DutyStatus#withoutError}. */
+        /**
+         * Returns a copy without the task's error message, for callers who may not see the names of files and tables.
+         */
         public Located withoutError() {
             return new Located(nodeId, shard, status.withoutError());
         }
     }
 
-    /** A list that has only the duties of the node's databases so far. */
+    /** Creates a registry that initially reports only the background tasks of the node's databases. */
     public NodeDuties(Node node) {
         this.node = node;
     }
 
-    /** The duties that concern the whole server. */
+    /** Returns the registry for background tasks that concern the whole server. */
     public Duties ofServer() {
         return ofServer;
     }
 
-    /** The server's duties for one ledger. They are shown while it has that ledger open. */
+    /**
+     * Returns the registry for the server's background tasks on one shard. They are reported only while this server has
+     * that shard open.
+     */
     public Duties ofShard(int shard) {
         return ofShards.computeIfAbsent(shard, unused -> new Duties());
     }
 
-    /** How the duties of the whole server are doing. */
+    /** Returns the status of the background tasks that concern the whole server. */
     public List<Located> serverStatus() {
         List<DutyStatus> all = new ArrayList<>(ofServer.status());
         NodeShards shards = node.shards();
@@ -70,9 +78,9 @@ public final class NodeDuties implements AutoCloseable {
     }
 
     /**
-     * How the duties for one ledger are doing.
+     * Returns the status of one shard's background tasks on this server.
      *
-     * @throws IOException if this server does not have it open
+     * @throws IOException if this server does not have the shard open
      */
     public List<Located> shardStatus(int shard) throws IOException {
         List<DutyStatus> all = new ArrayList<>(node.ledger(shard).duties());
@@ -80,7 +88,7 @@ public final class NodeDuties implements AutoCloseable {
         return located(node.shards() == null ? null : shard, all);
     }
 
-    /** How all duties of this server are doing. No other member is asked. */
+    /** Returns the status of all background tasks on this server, without contacting other members. */
     public List<Located> status() {
         List<Located> all = new ArrayList<>(serverStatus());
         NodeShards shards = node.shards();
@@ -100,7 +108,10 @@ public final class NodeDuties implements AutoCloseable {
                 .toList();
     }
 
-    /** Interrupts the server's own duties, which may be waiting for other machines. Each database ends its own. */
+    /**
+     * Interrupts the server's own background tasks, which may be waiting for other machines. Each database stops its
+     * own tasks.
+     */
     @Override
     public void close() {
         ofServer.interrupt();

@@ -37,7 +37,7 @@ public record ReplicaStats(
         Scrub scrub,
         long pendingErasures,
         List<String> recoveryNotes) {
-    /** The figures of a replica. */
+    /** Copies the statistics of a shard's replica on the member {@code nodeId}. */
     public static ReplicaStats of(int shard, String nodeId, Stats stats) {
         return new ReplicaStats(
                 shard,
@@ -66,16 +66,17 @@ public record ReplicaStats(
                 stats.recoveryNotes());
     }
 
-    /** What messages call this replica. */
+    /** Returns this replica's name for messages, such as {@code shard 2 on node1}. */
     public String name() {
         return ShardReport.name(shard, nodeId);
     }
 
     /**
-     * Adds up shards. Free space, growth and the page cache are those of one member.
+     * Aggregates the statistics of several shards. Free disk space, growth and the page cache are per machine, so they
+     * are reported for {@code member} only.
      *
      * @param first the statistics of shard 0 on that member
-     * @param all one replica of each shard, also of shard 0
+     * @param all the statistics of one replica of each shard, including shard 0
      */
     public static Stats total(String member, Stats first, List<ReplicaStats> all) {
         DiskUse disk = totalDisk(member, first.disk(), all);

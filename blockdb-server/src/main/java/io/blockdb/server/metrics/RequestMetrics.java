@@ -10,10 +10,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Counts requests and measures their durations. The labels can only have values known to the server, such as its
- * routes, so that clients cannot create new ones.
+ * Counts requests, and measures their durations and response sizes. Label values come from fixed sets, such as the
+ * server's routes, so that clients cannot create new time series.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class RequestMetrics {
     private static final double NANOS_PER_SECOND = 1e9;
@@ -50,7 +50,7 @@ final class RequestMetrics {
         bytes.labelValues(label).inc(bodyBytes);
     }
 
-    /** The number of requests by method, route and status: {@code "GET /api/v1/get/<key> 200"}. */
+    /** Returns the request counts, keyed by method, route and status, such as {@code "GET /api/v1/get/<key> 200"}. */
     SortedMap<String, Long> counts() {
         SortedMap<String, Long> counts = new TreeMap<>();
         HistogramSnapshot collected = durations.collect();

@@ -4,17 +4,17 @@ import io.blockdb.db.Timings;
 import java.util.List;
 
 /**
- * A summary of a histogram for people. All times are in milliseconds.
+ * A human-readable summary of a latency histogram. All times are in milliseconds.
  *
- * @param count number of measurements
- * @param meanMs average duration
- * @param p50Ms approximate median
- * @param p99Ms approximate 99th percentile
+ * @param count the number of measurements
+ * @param meanMs the mean duration
+ * @param p50Ms the approximate median
+ * @param p99Ms the approximate 99th percentile
  */
 public record TimeSummary(long count, double meanMs, double p50Ms, double p99Ms) {
     private static final double NANOS_PER_MILLI = 1e6;
 
-    /** Summarizes a histogram; all values are zero if it is empty. */
+    /** Summarises a histogram. All values are zero if it is empty. */
     static TimeSummary of(Timings.Histogram histogram) {
         long count = histogram.count();
         if (count == 0) {
@@ -27,18 +27,21 @@ public record TimeSummary(long count, double meanMs, double p50Ms, double p99Ms)
                 quantile(histogram.counts(), count, 0.99));
     }
 
-    /** Interpolates linearly within a bucket. The result is never above the last finite bound. */
-    private static double quantile(List<Long> counts, long count, double share) {
+    /**
+     * Estimates a quantile in milliseconds, by linear interpolation within its bucket. The result never exceeds the
+     * last finite bucket bound.
+     */
+    private static double quantile(List<Long> counts, long count, double fraction) {
         long[] bounds = Timings.boundsNanos();
-        double wanted = share * count;
+        double rank = fraction * count;
         double before = 0;
         for (int i = 0; i < bounds.length; i++) {
-            long here = counts.get(i);
-            if (here > 0 && before + here >= wanted) {
+            long inBucket = counts.get(i);
+            if (inBucket > 0 && before + inBucket >= rank) {
                 long low = i == 0 ? 0 : bounds[i - 1];
-                return (low + (bounds[i] - low) * (wanted - before) / here) / NANOS_PER_MILLI;
+                return (low + (bounds[i] - low) * (rank - before) / inBucket) / NANOS_PER_MILLI;
             }
-            before += here;
+            before += inBucket;
         }
         return bounds[bounds.length - 1] / NANOS_PER_MILLI;
     }

@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
  * Warnings for the operator about an installation that works, but needs attention. They appear in {@code /health} and
  * as a metric.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class Warnings {
     private final ConcurrentSkipListMap<String, String> active = new ConcurrentSkipListMap<>();
     private final Map<String, Supplier<String>> derived = new ConcurrentHashMap<>();
 
     /**
-     * Adds a warning, or replaces it.
+     * Raises a warning, replacing any raised earlier under the same name.
      *
      * @param name a short name in lower case with underscores, used as a label of the metric
      * @param text the problem and what to do about it, in one sentence
@@ -31,12 +31,15 @@ public final class Warnings {
         active.put(name, text);
     }
 
-    /** Adds a warning whose text is asked for each time. It is active unless the text is empty. */
+    /**
+     * Registers a warning whose message is recomputed each time the warnings are read. An empty message means that the
+     * warning is inactive.
+     */
     public void derive(String name, Supplier<String> text) {
         derived.put(name, text);
     }
 
-    /** All warnings, by name. */
+    /** Returns the messages of all active warnings, keyed by name. */
     public SortedMap<String, String> active() {
         SortedMap<String, String> all = new TreeMap<>(active);
         derived.forEach((name, text) -> all.put(name, text.get()));
@@ -45,9 +48,10 @@ public final class Warnings {
     }
 
     /**
-     * All warnings, including those derived from the database's statistics.
+     * Returns the active warnings, plus those about signing, the clock and disk space that follow from the database's
+     * statistics.
      *
-     * @param stats the database's statistics; null: no database is open
+     * @param stats the database's statistics; null if no database is open
      */
     public SortedMap<String, String> active(Node node, @Nullable Stats stats) {
         SortedMap<String, String> all = new TreeMap<>(active());

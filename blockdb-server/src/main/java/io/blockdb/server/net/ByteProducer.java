@@ -3,9 +3,11 @@ package io.blockdb.server.net;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/** Bytes that may be too many for one array, such as the JSON of a proof. */
+/**
+ * A source of bytes that writes itself to a stream, so that large output, such as the JSON of a proof, needs no single
+ * array.
+ */
 @FunctionalInterface
 public interface ByteProducer {
-    /** Writes all bytes. */
     void writeTo(OutputStream out) throws IOException;
 }

@@ -9,29 +9,34 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The bytes of a response or an event, in pieces. A single array of several megabytes needs that many adjacent heap
- * regions. A small heap runs out of those after a few such arrays, even if much of it is free.
+ * A growable byte buffer for a response or an event, stored as a list of small arrays (pieces). A single array of
+ * several megabytes needs contiguous heap regions, and a small heap runs out of those after a few such arrays, even if
+ * much of it is free.
  *
- * <p>Threading: written by one thread, then read by any.
+ * <p>Threading: one thread writes the buffer, and afterwards any thread may read it.
  */
 public final class ChunkedBytes extends OutputStream {
-    /** Maximum size of the pieces allocated here, far below what G1 treats as humongous. */
+    /**
+     * The maximum size in bytes of an allocated piece, far below what the G1 collector treats as a humongous object.
+     */
     static final int PIECE = 64 << 10;
 
-    /** A new piece has at least this many times the bytes so far, up to {@link #PIECE}. */
+    /**
+     * The growth factor: a new piece is at least this many times the current length, but at most {@link #PIECE} bytes.
+     */
     private static final long GROWTH = 8;
 
     private final List<byte[]> pieces = new ArrayList<>(1);
     /** Bytes used in the last piece. */
-    private int taken;
+    private int usedInLast;
 
     private int length;
 
-    /** Wraps complete bytes as one piece. The array is not copied. */
+    /** Wraps an array as a buffer with one piece, without copying it. */
     public static ChunkedBytes of(byte[] bytes) {
         ChunkedBytes pieces = new ChunkedBytes();
         pieces.pieces.add(bytes);
-        pieces.taken = bytes.length;
+        pieces.usedInLast = bytes.length;
         pieces.length = bytes.length;
         return pieces;
     }
@@ -48,21 +53,22 @@ public final class ChunkedBytes extends OutputStream {
         int end = offset + count;
         while (from < end) {
             byte[] last = pieces.isEmpty() ? null : pieces.get(pieces.size() - 1);
-            if (last == null || taken == last.length) {
-                // Writers have buffers of their own, so the first write is often the whole of a short response.
+            if (last == null || usedInLast == last.length) {
+                // Callers buffer their output, so the first write is often a whole short response. Size the first piece
+                // to fit it.
                 last = new byte[(int) Math.min(PIECE, Math.max(end - from, GROWTH * length))];
                 pieces.add(last);
-                taken = 0;
+                usedInLast = 0;
             }
-            int part = Math.min(end - from, last.length - taken);
-            System.arraycopy(bytes, from, last, taken, part);
-            taken += part;
+            int part = Math.min(end - from, last.length - usedInLast);
+            System.arraycopy(bytes, from, last, usedInLast, part);
+            usedInLast += part;
             length = Math.addExact(length, part);
             from += part;
         }
     }
 
-    /** Puts a few bytes in front of those that were written. There must be some. */
+    /** Inserts a few bytes at the start, by copying the first piece. The buffer must not be empty. */
     public void prepend(byte[] bytes) {
         byte[] first = pieces.get(0);
         pieces.set(
@@ -71,48 +77,51 @@ public final class ChunkedBytes extends OutputStream {
                         .put(bytes)
                         .put(first)
                         .array());
-        taken += pieces.size() == 1 ? bytes.length : 0;
+        usedInLast += pieces.size() == 1 ? bytes.length : 0;
         length += bytes.length;
     }
 
     /** Frees the unused end of the last piece. */
     public void trim() {
         int last = pieces.size() - 1;
-        if (last >= 0 && taken < pieces.get(last).length) {
-            pieces.set(last, Arrays.copyOf(pieces.get(last), taken));
+        if (last >= 0 && usedInLast < pieces.get(last).length) {
+            pieces.set(last, Arrays.copyOf(pieces.get(last), usedInLast));
         }
     }
 
-    /** The number of bytes. */
+    /** Returns the total number of bytes in the buffer. */
     public int length() {
         return length;
     }
 
-    /** Reads the bytes from the beginning. Can be called repeatedly. */
+    /** Returns a new stream that reads the bytes from the beginning. */
     public Stream stream() {
         return new Stream(this);
     }
 
-    /** All bytes in one array. */
+    /** Copies all bytes into a single array. */
     public byte[] toByteArray() {
         return stream().readAllBytes();
     }
 
-    /** Reads the bytes, or returns the pieces without copying them. */
+    /**
+     * An input stream over a {@link ChunkedBytes}. Its method {@link #next} also gives access to the bytes without
+     * copying.
+     */
     public static final class Stream extends InputStream {
         private final ChunkedBytes pieces;
         private int piece;
-        private int at;
-        private int left;
+        private int offsetInPiece;
+        private int remaining;
 
         private Stream(ChunkedBytes pieces) {
             this.pieces = pieces;
-            this.left = pieces.length;
+            this.remaining = pieces.length;
         }
 
         @Override
         public int available() {
-            return left;
+            return remaining;
         }
 
         @Override
@@ -127,40 +136,42 @@ public final class ChunkedBytes extends OutputStream {
             if (count == 0) {
                 return 0;
             }
-            if (left == 0) {
+            if (remaining == 0) {
                 return -1;
             }
             byte[] current = pieces.pieces.get(piece);
-            int part = Math.min(left, Math.min(count, current.length - at));
-            System.arraycopy(current, at, target, offset, part);
-            skipped(part, current.length);
+            int part = Math.min(remaining, Math.min(count, current.length - offsetInPiece));
+            System.arraycopy(current, offsetInPiece, target, offset, part);
+            advance(part, current.length);
             return part;
         }
 
-        private void skipped(int count, int ofPiece) {
-            left -= count;
-            at += count;
-            if (at == ofPiece) {
+        private void advance(int count, int pieceLength) {
+            remaining -= count;
+            offsetInPiece += count;
+            if (offsetInPiece == pieceLength) {
                 piece++;
-                at = 0;
+                offsetInPiece = 0;
             }
         }
 
-        /** Returns the next bytes without copying them, at most this many; empty at the end. */
-        public ByteBuffer next(int most) {
-            if (left == 0) {
+        /**
+         * Consumes up to {@code maxBytes} bytes, and returns them without copying. Returns an empty buffer at the end.
+         */
+        public ByteBuffer next(int maxBytes) {
+            if (remaining == 0) {
                 return ByteBuffer.allocate(0);
             }
             byte[] current = pieces.pieces.get(piece);
-            int part = Math.min(left, Math.min(most, current.length - at));
-            ByteBuffer buffer = ByteBuffer.wrap(current, at, part);
-            skipped(part, current.length);
+            int part = Math.min(remaining, Math.min(maxBytes, current.length - offsetInPiece));
+            ByteBuffer buffer = ByteBuffer.wrap(current, offsetInPiece, part);
+            advance(part, current.length);
             return buffer;
         }
 
         @Override
         public byte[] readAllBytes() {
-            byte[] all = new byte[left];
+            byte[] all = new byte[remaining];
             for (int to = 0; to < all.length; ) {
                 to += read(all, to, all.length - to);
             }

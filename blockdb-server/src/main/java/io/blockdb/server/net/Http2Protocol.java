@@ -6,17 +6,24 @@ import java.util.function.BiFunction;
 import org.eclipse.jetty.http2.api.Stream;
 import org.eclipse.jetty.http2.frames.HeadersFrame;
 
-/** A protocol over HTTP/2, on the port of the HTTP server. */
+/**
+ * A protocol that runs over HTTP/2 on the HTTP server's port. It lets the HTTP server hand connections to gRPC without
+ * depending on it.
+ */
 @FunctionalInterface
 public interface Http2Protocol {
-    /** The bytes that a client may send ahead on one stream. */
+    /**
+     * The HTTP/2 flow-control window of a stream: the number of bytes that a client may send before the server consumes
+     * any.
+     */
     int WINDOW = 256 << 10;
 
     /**
-     * Called for each new connection. The result takes each of its streams, and must not block.
+     * Accepts a new connection, and returns a function that creates the listener for each of its streams. The function
+     * must not block.
      *
      * @param peer the other end of the connection, which may be a proxy
-     * @param afterReading runs a task that does not block, once all connections that are ready were read
+     * @param afterReading runs non-blocking tasks on the selector thread, after it has read all ready connections
      */
     BiFunction<Stream, HeadersFrame, Stream.Listener> connected(InetAddress peer, Executor afterReading);
 }

@@ -4,10 +4,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 
 /**
- * Counts the requests in progress for each address, so that one address cannot take all the capacity. An address
- * without requests takes no memory.
+ * Limits the concurrent requests of each client address, so that one client cannot use the server's whole capacity. An
+ * address without requests uses no memory.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class PerAddressLimiter {
     private final int limit;
@@ -21,7 +21,7 @@ final class PerAddressLimiter {
         return limit;
     }
 
-    /** Counts a request of that address. Returns false, and counts nothing, if the address is at its limit. */
+    /** Tries to acquire a permit for a client address. Returns false if the address is at its limit. */
     boolean take(String address) {
         boolean[] taken = new boolean[1];
         counts.compute(address, (key, count) -> {
@@ -32,7 +32,7 @@ final class PerAddressLimiter {
         return taken[0];
     }
 
-    /** Undoes a successful {@link #take}. */
+    /** Releases a permit that {@link #take} has acquired. */
     void release(String address) {
         counts.computeIfPresent(address, (key, count) -> count == 1 ? null : count - 1);
     }

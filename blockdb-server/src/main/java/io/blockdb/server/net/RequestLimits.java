@@ -8,35 +8,39 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits the requests in progress: in all, and for each address.
+ * Limits concurrent requests, in total and per client address. It also limits each address's change streams, and how
+ * many requests may build a response of unknown size at once.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class RequestLimits {
-    /** Heap memory that building a receipt, a block or a page of a search can take. */
-    private static final long BYTES_OF_A_TURN = 128 << 20;
+    /**
+     * The heap memory that building one receipt, block or search page can need. The heap size divided by this gives the
+     * number of permits for {@link #awaitTurn}.
+     */
+    private static final long BYTES_PER_PERMIT = 128 << 20;
 
-    private static final int TURN_WAIT_SECONDS = 5;
+    private static final int PERMIT_WAIT_SECONDS = 5;
 
-    private final Semaphore turns =
-            new Semaphore((int) Math.max(2, Runtime.getRuntime().maxMemory() / BYTES_OF_A_TURN));
-    private final int most;
-    private final Semaphore places;
+    private final Semaphore largeResponsePermits =
+            new Semaphore((int) Math.max(2, Runtime.getRuntime().maxMemory() / BYTES_PER_PERMIT));
+    private final int requestsMax;
+    private final Semaphore requestPermits;
     private final PerAddressLimiter requests;
     private final PerAddressLimiter watchers;
 
-    /** No requests so far. */
     public RequestLimits(ServerConfig config) {
-        this.most = config.get(LimitSettings.REQUESTS_IN_FLIGHT);
-        this.places = new Semaphore(most);
+        this.requestsMax = config.get(LimitSettings.REQUESTS_IN_FLIGHT);
+        this.requestPermits = new Semaphore(requestsMax);
         this.requests = new PerAddressLimiter(config.get(LimitSettings.REQUESTS_PER_ADDRESS));
         this.watchers = new PerAddressLimiter(config.get(LimitSettings.WATCHERS_PER_ADDRESS));
     }
 
     /**
-     * Counts a request. Run the result once, when the request has ended.
+     * Acquires the permits for one request, without waiting. Returns a task that releases them, which must be run
+     * exactly once.
      *
-     * @throws StoreException if there are too many
+     * @throws StoreException if the address or the server is at its limit
      */
     public Runnable begin(String address) {
         if (!requests.take(address)) {
@@ -44,18 +48,22 @@ public final class RequestLimits {
                     ErrorCode.BUSY,
                     "this address already has " + requests.limit() + " requests in progress, the maximum");
         }
-        if (!places.tryAcquire()) {
+        if (!requestPermits.tryAcquire()) {
             requests.release(address);
             throw new StoreException(
-                    ErrorCode.UNAVAILABLE, "the server already has " + most + " requests in progress, the maximum");
+                    ErrorCode.UNAVAILABLE,
+                    "the server already has " + requestsMax + " requests in progress, the maximum");
         }
         return () -> {
-            places.release();
+            requestPermits.release();
             requests.release(address);
         };
     }
 
-    /** As {@link #begin}, for a live feed. It does not count as a request. */
+    /**
+     * Acquires a permit for one change stream of a client address, or throws if the address is at its limit. Returns a
+     * task that releases the permit. Change streams are counted separately from requests.
+     */
     public Runnable beginWatch(String address) {
         if (!watchers.take(address)) {
             throw new StoreException(
@@ -67,15 +75,15 @@ public final class RequestLimits {
     }
 
     /**
-     * Waits until a request may build an answer that can be large, but is mostly small. Run the result once,
-     * afterwards.
+     * Waits for one of the few permits to build a response of unknown size, which is usually small but can be large.
+     * Returns a task that releases the permit, which must be run exactly once.
      *
-     * @throws StoreException if that takes too long
+     * @throws StoreException if no permit becomes free within five seconds
      */
     public Runnable awaitTurn() {
         try {
-            if (turns.tryAcquire(TURN_WAIT_SECONDS, TimeUnit.SECONDS)) {
-                return turns::release;
+            if (largeResponsePermits.tryAcquire(PERMIT_WAIT_SECONDS, TimeUnit.SECONDS)) {
+                return largeResponsePermits::release;
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -85,6 +93,6 @@ public final class RequestLimits {
     }
 
     int inFlight() {
-        return most - places.availablePermits();
+        return requestsMax - requestPermits.availablePermits();
     }
 }

@@ -12,11 +12,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records each request in the metrics, in the log of slow requests ({@code io.blockdb.slow}), and in the log of all
- * requests ({@code io.blockdb.access}, which is silent unless set to {@code debug}). Headers and queries are never
- * logged, because they may contain secrets.
+ * Records each request in the metrics, in the slow request log ({@code io.blockdb.slow}), and in the access log
+ * ({@code io.blockdb.access}, which is silent unless set to {@code debug}). Headers and query strings are never logged,
+ * because they may contain secrets.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class RequestLog {
     private static final Logger SLOW = LoggerFactory.getLogger("io.blockdb.slow");
@@ -31,60 +31,72 @@ public final class RequestLog {
     private final AtomicLong lastId = new AtomicLong();
 
     /**
-     * A request that has ended.
+     * The outcome of a request, for the metrics and logs.
      *
-     * @param route the template of its route; empty if it has none
-     * @param method its HTTP method
-     * @param status the HTTP status of its response
-     * @param nanos its duration
-     * @param bytes the length of the response's body
-     * @param stream whether it may stay open for a long time without being slow
+     * @param route the path template of the matched route; empty if there is none
+     * @param method the HTTP method
+     * @param status the HTTP status of the response
+     * @param nanos the duration of the request
+     * @param bytes the length of the response body
+     * @param stream whether the request is a long-lived stream, which is never logged as slow
      */
     public record CompletedRequest(String route, String method, int status, long nanos, long bytes, boolean stream) {}
 
-    /** @param slow the duration from which a request is slow; zero if none is */
+    /**
+     * Creates a request log.
+     *
+     * @param slow the duration from which a request is logged as slow; zero disables the slow request log
+     */
     RequestLog(Metrics metrics, Duration slow) {
         this.metrics = metrics;
         this.slowNanos = slow.isZero() ? Long.MAX_VALUE : slow.toNanos();
     }
 
     /**
-     * The id of a request in its response and in the logs. It is only a label: nothing relies on it being unique.
+     * Returns the id of a request for its response and the logs. The id is only a label: nothing relies on it being
+     * unique.
      *
-     * @param own what the client has sent as {@code X-Request-Id}. It is replaced if it does not belong in a log
+     * @param clientId the client's {@code X-Request-Id}, or null. A new id is generated if this is missing, too long or
+     *     unsafe to log
      */
-    public String id(@Nullable String own) {
-        return own != null && isFit(own) ? own : idPrefix + Long.toHexString(lastId.incrementAndGet());
+    public String id(@Nullable String clientId) {
+        return clientId != null && isSafeToLog(clientId)
+                ? clientId
+                : idPrefix + Long.toHexString(lastId.incrementAndGet());
     }
 
-    private static boolean isFit(String id) {
+    private static boolean isSafeToLog(String id) {
         return !id.isEmpty()
                 && id.length() <= ID_LENGTH_MAX
                 && id.chars().allMatch(c -> c > ' ' && c <= '~' && c != '"' && c != '\\');
     }
 
-    /** @param facts is called only if a line is written */
-    public void record(CompletedRequest request, Supplier<RequestMetadata> facts) {
+    /**
+     * Records a completed request in the metrics and logs.
+     *
+     * @param metadata supplies the request's id, path and client address. It is called only if a line is logged
+     */
+    public void record(CompletedRequest request, Supplier<RequestMetadata> metadata) {
         metrics.observe(request.route, request.method, request.status, request.nanos, request.bytes);
-        // Without a route, the time was spent waiting for the client.
+        // A request without a route can be slow only because of its client, so it is not logged as slow.
         if (request.nanos >= slowNanos && !request.route.isEmpty() && !request.stream) {
-            SLOW.warn("{}", line(request, facts.get()));
+            SLOW.warn("{}", line(request, metadata.get()));
         }
         if (ACCESS.isDebugEnabled()) {
-            ACCESS.debug("{}", line(request, facts.get()));
+            ACCESS.debug("{}", line(request, metadata.get()));
         }
     }
 
-    private static String line(CompletedRequest request, RequestMetadata facts) {
+    private static String line(CompletedRequest request, RequestMetadata metadata) {
         return String.format(
                 Locale.ROOT,
                 "%s %s %d %.1f ms %d bytes, request %s from %s",
-                InputSanitizer.text(facts.method()),
-                InputSanitizer.text(facts.path()),
+                InputSanitizer.text(metadata.method()),
+                InputSanitizer.text(metadata.path()),
                 request.status,
                 request.nanos / NANOS_PER_MILLI,
                 request.bytes,
-                facts.id(),
-                facts.source());
+                metadata.id(),
+                metadata.source());
     }
 }

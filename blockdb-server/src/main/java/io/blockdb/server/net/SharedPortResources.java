@@ -9,17 +9,20 @@ import org.eclipse.jetty.util.VirtualThreads;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 
 /**
- * What HTTP and gRPC share, because they use one port.
+ * The resources that HTTP and gRPC share, because they use the same port.
  *
- * @param pool the threads of the port; the HTTP server starts and stops them
- * @param limits counts the requests in progress
- * @param log records the requests that have ended
- * @param proxies finds the address of a request's client
+ * @param pool the port's thread pool, which the HTTP server starts and stops
+ * @param limits limits the concurrent requests
+ * @param log records completed requests
+ * @param proxies determines the address of a request's client
  */
 public record SharedPortResources(QueuedThreadPool pool, RequestLimits limits, RequestLog log, TrustedProxies proxies) {
     private static final int THREADS_MIN = 8;
 
-    /** Uses one virtual thread for each request if the JDK has them. Slow clients then occupy no platform thread. */
+    /**
+     * Creates the resources from the server's settings. Requests run on virtual threads if the JDK has them, so that
+     * slow clients occupy no platform thread.
+     */
     public static SharedPortResources of(ServerConfig config, Metrics metrics) {
         QueuedThreadPool pool = new QueuedThreadPool(config.get(ServerSettings.THREADS_MAX), THREADS_MIN);
         pool.setName("blockdb-http");
@@ -35,7 +38,7 @@ public record SharedPortResources(QueuedThreadPool pool, RequestLimits limits, R
                 new TrustedProxies(config.get(ServerSettings.TRUSTED_PROXIES)));
     }
 
-    /** Runs tasks that may block. */
+    /** Returns the executor for tasks that may block: virtual threads if available, and otherwise the pool. */
     public Executor threads() {
         Executor virtual = pool.getVirtualThreadsExecutor();
         return virtual == null ? pool : virtual;

@@ -11,13 +11,13 @@ import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.thread.Scheduler;
 
 /**
- * A socket that writes long output in slices. The JDK copies all bytes of a write to direct memory, and each thread
- * keeps that memory for its next write. A few dozen large answers would use it up.
+ * A Jetty socket endpoint that splits long writes into slices of 128 KiB. The JDK copies all bytes of a write to a
+ * direct buffer, which each thread caches for its next write. A few dozen large responses would otherwise exhaust
+ * direct memory.
  */
 public class SlicingEndPoint extends SocketChannelEndPoint {
     private static final int SLICE = 128 << 10;
 
-    /** Takes the arguments of Jetty's socket. */
     public SlicingEndPoint(SocketChannel channel, ManagedSelector selector, SelectionKey key, Scheduler scheduler) {
         super(channel, selector, key, scheduler);
     }
@@ -29,13 +29,13 @@ public class SlicingEndPoint extends SocketChannelEndPoint {
         }
         for (int first = 0; first < buffers.length; ) {
             int last = first;
-            int room = SLICE;
-            while (last + 1 < buffers.length && buffers[last].remaining() < room) {
-                room -= buffers[last++].remaining();
+            int sliceRemaining = SLICE;
+            while (last + 1 < buffers.length && buffers[last].remaining() < sliceRemaining) {
+                sliceRemaining -= buffers[last++].remaining();
             }
             ByteBuffer shortened = buffers[last];
             int limit = shortened.limit();
-            shortened.limit(shortened.position() + Math.min(room, shortened.remaining()));
+            shortened.limit(shortened.position() + Math.min(sliceRemaining, shortened.remaining()));
             try {
                 if (!super.flush(Arrays.copyOfRange(buffers, first, last + 1))) {
                     return false;

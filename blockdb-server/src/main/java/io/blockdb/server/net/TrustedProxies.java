@@ -11,21 +11,25 @@ import org.eclipse.jetty.util.HostPort;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a client's address for HTTP and gRPC. Lock-outs, limits and logs all use this result.
+ * Determines the client address of an HTTP or gRPC request that may have passed through proxies. Lockouts, limits and
+ * logs all use this address.
  *
- * <p>Each proxy appends the address of its caller to {@code X-Forwarded-For}. So an entry is true only if a trusted
- * proxy has written it, and the client is the rightmost address that is not trusted. Jetty's own support takes the
- * leftmost entry from any caller, which lets a client choose its address.
+ * <p>Each proxy appends its caller's address to {@code X-Forwarded-For}. An element is reliable only if a trusted proxy
+ * wrote it, so the client is the rightmost untrusted address. Jetty's own support takes the leftmost element from any
+ * caller, which lets a client spoof its address.
  *
- * <p>Threading: immutable.
+ * <p>Threading: immutable, and so thread-safe.
  */
 public record TrustedProxies(List<AddressRange> ranges) {
-    /** Some proxies add a port: {@code 192.0.2.5:4711}, {@code [2001:db8::5]:4711} or {@code 2001:db8::5:54711}. */
+    /**
+     * Matches an address with the port that some proxies append: {@code 192.0.2.5:4711}, {@code [2001:db8::5]:4711} or
+     * {@code 2001:db8::5:54711}.
+     */
     private static final Pattern WITH_PORT = Pattern.compile("\\[([^\\]]+)\\](?::[0-9]{1,5})?|(.+):[0-9]{1,5}");
 
     /**
-     * The client's address, with IPv6 in brackets and not abbreviated. If a proxy names no valid address, that proxy
-     * counts as the client.
+     * Returns the client's IP address; an IPv6 address is in brackets and not abbreviated. If a trusted proxy reports
+     * no valid address, that proxy counts as the client.
      *
      * @param peer the other end of the connection
      */
@@ -36,7 +40,10 @@ public record TrustedProxies(List<AddressRange> ranges) {
         return HostPort.normalizeHost(client.getHostAddress());
     }
 
-    /** Reads from the right, so it never parses what the client has written. */
+    /**
+     * Returns the rightmost address in {@code X-Forwarded-For} that is not a trusted proxy. It scans from the right, so
+     * it never parses elements that the client has supplied.
+     */
     private InetAddress rightmostUntrusted(InetAddress proxy, String entries) {
         InetAddress caller = proxy;
         for (int end = entries.length(); end > 0 && isTrusted(caller); ) {
@@ -51,7 +58,10 @@ public record TrustedProxies(List<AddressRange> ranges) {
         return caller;
     }
 
-    /** Without brackets, a short port can look like the last group of an IPv6 address. Then it counts as that group. */
+    /**
+     * Parses an IP address with an optional port, and returns null if it is invalid. After an IPv6 address without
+     * brackets, a short port is ambiguous, and is read as the address's last group.
+     */
     private static @Nullable InetAddress parse(String entry) {
         InetAddress whole = AddressRange.literal(entry);
         Matcher parts = WITH_PORT.matcher(entry);

@@ -9,68 +9,68 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the tasks that answer writes, on no more threads than there are processors, even if one sync has made hundreds
- * of writes durable. One thread for each would wake hundreds at once, which would then compete with each other and
- * delay everything else.
+ * An executor that runs queued tasks on a bounded number of another executor's threads. Its main use is to send the
+ * responses to writes, with one thread per processor. One fsync can complete hundreds of writes, and waking a thread
+ * for each would cause contention and delay all other work.
  *
- * <p>A task must not wait for its client.
+ * <p>A task must not block on its client.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class WriteResponseExecutor implements Executor {
     private static final Logger LOG = LoggerFactory.getLogger(WriteResponseExecutor.class);
 
     private final Executor threads;
-    private final int atOnce;
+    private final int threadsMax;
     private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
 
-    /** Threads that run tasks, or that were requested and have not started. */
-    private final AtomicInteger giving = new AtomicInteger();
+    /** The number of workers that are draining the queue, or have been submitted to do so. */
+    private final AtomicInteger activeWorkers = new AtomicInteger();
 
     /**
      * Creates an executor without threads of its own.
      *
      * @param threads provides the threads
-     * @param atOnce maximum number of threads used at the same time, at least 1
+     * @param threadsMax maximum number of threads used at the same time, at least 1
      */
-    public WriteResponseExecutor(Executor threads, int atOnce) {
+    public WriteResponseExecutor(Executor threads, int threadsMax) {
         this.threads = threads;
-        this.atOnce = atOnce;
+        this.threadsMax = threadsMax;
     }
 
     @Override
-    public void execute(Runnable answer) {
-        waiting.add(answer);
-        if (!join()) {
-            return; // The running threads check the queue again before they end.
+    public void execute(Runnable task) {
+        waiting.add(task);
+        if (!tryAddWorker()) {
+            return; // The active workers check the queue again before they exit.
         }
         try {
-            threads.execute(this::give);
+            threads.execute(this::drainQueue);
         } catch (RejectedExecutionException e) {
-            give(); // The server has stopped and its pool takes no tasks, so this thread runs them.
+            drainQueue(); // The pool has been shut down, so drain the queue on this thread.
         }
     }
 
-    /** Counts one more thread, unless there are enough. */
-    private boolean join() {
-        for (int now = giving.get(); now < atOnce; now = giving.get()) {
-            if (giving.compareAndSet(now, now + 1)) {
+    /** Reserves a slot for one more worker. Returns false if the maximum number is already active. */
+    private boolean tryAddWorker() {
+        for (int active = activeWorkers.get(); active < threadsMax; active = activeWorkers.get()) {
+            if (activeWorkers.compareAndSet(active, active + 1)) {
                 return true;
             }
         }
         return false;
     }
 
-    private void give() {
+    private void drainQueue() {
         do {
-            for (Runnable answer = waiting.poll(); answer != null; answer = waiting.poll()) {
+            for (Runnable task = waiting.poll(); task != null; task = waiting.poll()) {
                 try {
-                    answer.run();
+                    task.run();
                 } catch (RuntimeException | Error e) {
                     LOG.error("A response could not be sent", e);
                 }
             }
-            giving.decrementAndGet();
-        } while (!waiting.isEmpty() && join());
+            activeWorkers.decrementAndGet();
+        } while (!waiting.isEmpty() && tryAddWorker());
     }
 }

@@ -17,9 +17,13 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Writes a page of changes or of activity as a stream. */
+/**
+ * Writes a page of a diff, or of the activity log, to a JSON generator.
+ *
+ * @param names the display names of authors, keyed by author
+ */
 public record DiffJson(JsonGenerator json, Map<String, String> names, JsonByteEncoding encoding) {
-    /** Writes the fields that concern the whole page. */
+    /** Writes the fields of a diff page other than its changes and its cursor. */
     public void head(DiffQuery query, DiffResult result) throws IOException {
         json.writeStringField("table", query.table().toString());
         moment("from", result.from());
@@ -78,14 +82,18 @@ public record DiffJson(JsonGenerator json, Map<String, String> names, JsonByteEn
         json.writeEndObject();
     }
 
-    /** Writes a record of a ledger. */
+    /**
+     * Writes the change to one record as a JSON object.
+     *
+     * @param ledger the id of the ledger that contains the record
+     */
     public void change(RecordChange change, String ledger) throws IOException {
         json.writeStartObject();
         changeFields(change, ledger);
         json.writeEndObject();
     }
 
-    /** Writes all fields of a page of activity. */
+    /** Writes all fields of a page of the activity log, including its entries and its cursor. */
     public void activity(ActivityQuery query, ActivityResult result) throws IOException {
         ActivityPage page = result.page();
         json.writeArrayFieldStart("entries");

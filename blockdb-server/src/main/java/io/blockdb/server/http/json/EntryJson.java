@@ -10,20 +10,23 @@ import io.blockdb.service.Entry;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Writes entries and their places as a stream. */
+/**
+ * Writes entries, keys, commits and block references to a JSON generator. A key or value that is not valid UTF-8 is
+ * written in base64, even if text was requested.
+ */
 public final class EntryJson {
     private EntryJson() {}
 
-    /** The answer for a key that is absent. */
+    /** Returns the 404 error for a key that does not exist. */
     public static HttpProblem notFound(byte[] key) {
         return new HttpProblem(HttpProblem.Kind.NOT_FOUND, "Key '" + InputSanitizer.key(key) + "' not found");
     }
 
     /**
-     * The value of the entry of a key.
+     * Returns the value of the entry that a get has found.
      *
-     * @throws HttpProblem if there is no entry
-     * @throws ErasedException if its value was erased
+     * @throws HttpProblem with status 404 if {@code entry} is null
+     * @throws ErasedException if the value was erased
      */
     public static byte[] value(byte[] key, @Nullable Entry entry) {
         if (entry == null) {
@@ -37,83 +40,86 @@ public final class EntryJson {
     }
 
     /** Writes the fields {@code key} and {@code encoding}. */
-    public static void key(JsonGenerator json, byte[] key, JsonByteEncoding wanted) throws IOException {
-        JsonByteEncoding shown = wanted.orBase64(key, null);
-        bytes(json, "key", key, shown);
-        json.writeStringField("encoding", shown.label());
+    public static void key(JsonGenerator json, byte[] key, JsonByteEncoding requestedEncoding) throws IOException {
+        JsonByteEncoding encoding = requestedEncoding.orBase64(key, null);
+        bytes(json, "key", key, encoding);
+        json.writeStringField("encoding", encoding.label());
     }
 
-    /** Writes a field of bytes, which may be null. */
-    public static void bytes(JsonGenerator json, String name, byte @Nullable [] bytes, JsonByteEncoding shown)
+    /** Writes a field whose value is a byte string in the given encoding, or null. */
+    public static void bytes(JsonGenerator json, String name, byte @Nullable [] bytes, JsonByteEncoding encoding)
             throws IOException {
         json.writeFieldName(name);
-        bytes(json, bytes, shown);
+        bytes(json, bytes, encoding);
     }
 
-    /** Writes bytes, which may be null. */
-    public static void bytes(JsonGenerator json, byte @Nullable [] bytes, JsonByteEncoding shown) throws IOException {
+    /** Writes a byte string in the given encoding, or null. */
+    public static void bytes(JsonGenerator json, byte @Nullable [] bytes, JsonByteEncoding encoding)
+            throws IOException {
         if (bytes == null) {
             json.writeNull();
         } else {
-            shown.write(json, bytes);
+            encoding.write(json, bytes);
         }
     }
 
-    /** Writes the fields that answer a get. */
-    public static void got(JsonGenerator json, Entry entry, JsonByteEncoding wanted) throws IOException {
+    /** Writes the fields of the response to a get. */
+    public static void got(JsonGenerator json, Entry entry, JsonByteEncoding requestedEncoding) throws IOException {
         Revision revision = entry.revision();
-        JsonByteEncoding shown = wanted.orBase64(revision.key(), revision.value());
-        bytes(json, "key", revision.key(), shown);
-        bytes(json, "value", revision.value(), shown);
-        bytes(json, "data", revision.value(), shown);
-        json.writeStringField("encoding", shown.label());
+        JsonByteEncoding encoding = requestedEncoding.orBase64(revision.key(), revision.value());
+        bytes(json, "key", revision.key(), encoding);
+        bytes(json, "value", revision.value(), encoding);
+        bytes(json, "data", revision.value(), encoding);
+        json.writeStringField("encoding", encoding.label());
         json.writeStringField("table", revision.table().toString());
         json.writeStringField("ledger_id", entry.ledger());
         origin(json, entry);
-        rest(json, entry);
+        expiryErasureAndAuthor(json, entry);
     }
 
-    /** Writes an entry of a listing. Returns the length of its key and value. */
-    public static long listed(JsonGenerator json, Entry entry, JsonByteEncoding wanted) throws IOException {
+    /**
+     * Writes an entry as an element of a scan or search result. Returns the total length in bytes of its key and value.
+     */
+    public static long listed(JsonGenerator json, Entry entry, JsonByteEncoding requestedEncoding) throws IOException {
         json.writeStartObject();
-        long length = content(json, entry, wanted);
+        long length = content(json, entry, requestedEncoding);
         json.writeEndObject();
         return length;
     }
 
-    /** Writes the fields of a listed entry. Returns the length of its key and value. */
-    static long content(JsonGenerator json, Entry entry, JsonByteEncoding wanted) throws IOException {
+    /** Writes an entry's fields into the open JSON object. Returns the total length in bytes of its key and value. */
+    static long content(JsonGenerator json, Entry entry, JsonByteEncoding requestedEncoding) throws IOException {
         byte[] key = entry.revision().key();
         byte[] value = entry.revision().value();
-        JsonByteEncoding shown = wanted.orBase64(key, value);
-        bytes(json, "key", key, shown);
-        bytes(json, "value", value, shown);
-        json.writeStringField("encoding", shown.label());
+        JsonByteEncoding encoding = requestedEncoding.orBase64(key, value);
+        bytes(json, "key", key, encoding);
+        bytes(json, "value", value, encoding);
+        json.writeStringField("encoding", encoding.label());
         origin(json, entry);
-        rest(json, entry);
+        expiryErasureAndAuthor(json, entry);
         return key.length + (value == null ? 0L : value.length);
     }
 
-    /** Writes a key of a listing without its value. Returns its length. */
-    public static long listed(JsonGenerator json, byte[] key, long sequence, JsonByteEncoding wanted)
+    /** Writes a key and its sequence number as an element of a keys-only result. Returns the key's length in bytes. */
+    public static long listed(JsonGenerator json, byte[] key, long sequence, JsonByteEncoding requestedEncoding)
             throws IOException {
         json.writeStartObject();
-        key(json, key, wanted);
+        key(json, key, requestedEncoding);
         json.writeNumberField("sequence_number", sequence);
         json.writeEndObject();
         return key.length;
     }
 
-    /** Writes an entry of a history. */
-    public static void past(JsonGenerator json, Entry entry, JsonByteEncoding wanted) throws IOException {
+    /** Writes one revision of a key's history as a JSON object. */
+    public static void past(JsonGenerator json, Entry entry, JsonByteEncoding requestedEncoding) throws IOException {
         Revision revision = entry.revision();
-        JsonByteEncoding shown = wanted.orBase64(revision.value(), null);
+        JsonByteEncoding encoding = requestedEncoding.orBase64(revision.value(), null);
         json.writeStartObject();
         origin(json, entry);
         json.writeStringField("kind", revision.state() == Revision.State.DELETED ? "delete" : "put");
-        bytes(json, "value", revision.value(), shown);
-        json.writeStringField("encoding", shown.label());
-        rest(json, entry);
+        bytes(json, "value", revision.value(), encoding);
+        json.writeStringField("encoding", encoding.label());
+        expiryErasureAndAuthor(json, entry);
         json.writeEndObject();
     }
 
@@ -126,7 +132,7 @@ public final class EntryJson {
         }
     }
 
-    private static void rest(JsonGenerator json, Entry entry) throws IOException {
+    private static void expiryErasureAndAuthor(JsonGenerator json, Entry entry) throws IOException {
         Revision revision = entry.revision();
         if (revision.expiresAt() != 0) {
             json.writeNumberField("expires_at", revision.expiresAt());
@@ -143,14 +149,17 @@ public final class EntryJson {
         }
     }
 
-    /** Writes the position of a block. */
+    /** Writes a block's height, hash and timestamp. */
     public static void place(JsonGenerator json, BlockRef place) throws IOException {
         json.writeNumberField("height", place.height());
         json.writeStringField("block_hash", place.blockHash().toString());
         json.writeNumberField("timestamp", place.timestamp());
     }
 
-    /** Writes the block of a batch, and whether the batch was there before. */
+    /**
+     * Writes the height, hash and timestamp of a commit's block. Adds {@code "existing":true} if the batch had already
+     * been written earlier.
+     */
     public static void place(JsonGenerator json, Commit commit) throws IOException {
         place(json, BlockRef.of(commit));
         if (commit.existing()) {
@@ -158,7 +167,7 @@ public final class EntryJson {
         }
     }
 
-    /** As {@link #place(JsonGenerator, Commit)}, with the sequence of its first entry. */
+    /** Writes the sequence number of a commit's first entry, followed by the fields that describe its block. */
     public static void commit(JsonGenerator json, Commit commit) throws IOException {
         json.writeNumberField("sequence_number", commit.sequence());
         place(json, commit);

@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * An error response: a problem as defined by RFC 9457, with additional fields of BlockDB.
+ * An exception that describes an HTTP error response: RFC 9457 problem details, with BlockDB's extension fields.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class HttpProblem extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -19,9 +19,9 @@ public final class HttpProblem extends RuntimeException {
         INVALID_REQUEST(400, "InvalidRequest"),
         /** The caller is not authenticated. */
         UNAUTHORIZED(401, "Unauthorized"),
-        /** The caller lacks the right. */
+        /** The caller lacks the required permission. */
         FORBIDDEN(403, "Forbidden"),
-        /** It does not exist. */
+        /** The requested key, path or other resource does not exist. */
         NOT_FOUND(404, "NotFound"),
         /** The path does not support the method. */
         METHOD_NOT_ALLOWED(405, "MethodNotAllowed"),
@@ -37,23 +37,23 @@ public final class HttpProblem extends RuntimeException {
         TRANSACTION_ENDED(410, "TransactionEnded"),
         /** A condition in a header does not hold. */
         PRECONDITION_FAILED(412, "PreconditionFailed"),
-        /** A limit is exceeded. */
+        /** The request exceeds a size limit. */
         TOO_LARGE(413, "TooLarge"),
         /** The body has an unsupported type. */
         UNSUPPORTED_MEDIA_TYPE(415, "UnsupportedMediaType"),
-        /** Another transaction has locked the key for too long. */
+        /** The request timed out waiting for a lock that another transaction holds. */
         LOCKED(423, "Locked"),
         /** There are too many requests. */
         RATE_LIMITED(429, "RateLimited"),
-        /** An error in the server. */
+        /** The server has had an internal error, or has found corruption. */
         INTERNAL(500, "Internal"),
-        /** Writes are not possible now. */
+        /** The database currently accepts no writes. */
         READ_ONLY(503, "ReadOnly"),
         /** The server is not ready, or is overloaded. */
         NOT_READY(503, "NotReady"),
         /** The cluster has no leader now. */
         NO_LEADER(503, "NoLeader"),
-        /** It is not known whether the request was carried out. */
+        /** The request timed out, or it is otherwise unknown whether it took effect. */
         TIMEOUT(504, "Timeout"),
         /** The disk is nearly full. */
         DISK_FULL(507, "DiskFull");
@@ -66,7 +66,10 @@ public final class HttpProblem extends RuntimeException {
             this.error = error;
         }
 
-        /** The default kind for a status. */
+        /**
+         * Returns the default kind for an HTTP status. An unlisted status maps to {@link #INVALID_REQUEST} below 500,
+         * and to {@link #INTERNAL} otherwise.
+         */
         public static Kind of(int status) {
             if (status == CONFLICT.status) {
                 return CONFLICT;
@@ -82,83 +85,81 @@ public final class HttpProblem extends RuntimeException {
             return status < INTERNAL.status ? INVALID_REQUEST : INTERNAL;
         }
 
-        /** The HTTP status. */
         public int status() {
             return status;
         }
 
-        /** The name, as in the field {@code error}. */
+        /** Returns this kind's name in the response's field {@code error}. */
         public String error() {
             return error;
         }
     }
 
     private final Kind kind;
-    private final transient Map<String, Object> more = new TreeMap<>();
+    private final transient Map<String, Object> extensionFields = new TreeMap<>();
     private int retryAfterSeconds;
 
-    /** A problem with a message for the user. */
+    /** Creates a problem with a message for the user. It has no stack trace. */
     public HttpProblem(Kind kind, String message) {
         super(message, null, false, false);
         this.kind = kind;
     }
 
-    /** An {@link Kind#INVALID_REQUEST}. */
+    /** Creates a problem with status 400 ({@link Kind#INVALID_REQUEST}). */
     public static HttpProblem invalid(String message) {
         return new HttpProblem(Kind.INVALID_REQUEST, message);
     }
 
     /**
-     * Adds a field: a string, a number, a boolean, or a list of numbers.
+     * Adds an extension field to the response. Its value must be a string, a number, a boolean, or a list of numbers.
      *
-     * @return this
+     * @return this problem
      */
     public HttpProblem with(String name, Object value) {
-        more.put(name, value instanceof List<?> list ? List.copyOf(list) : value);
+        extensionFields.put(name, value instanceof List<?> list ? List.copyOf(list) : value);
         return this;
     }
 
-    /** The same problem, with notes after its message, and in fields for programs. */
+    /** Returns a copy with the warnings of a historical read, both appended to the message and as extension fields. */
     public HttpProblem with(ReadNotes notes) {
         HttpProblem longer = new HttpProblem(kind, notes.after(text()));
-        longer.more.putAll(more);
-        longer.more.putAll(Json.fieldsOf(notes));
+        longer.extensionFields.putAll(extensionFields);
+        longer.extensionFields.putAll(Json.fieldsOf(notes));
         return longer;
     }
 
-    /** The same problem, with the part of the request that has it before its message. */
+    /** Returns a copy whose message begins with the invalid part of the request, such as {@code batch 2}. */
     public HttpProblem in(String part) {
         HttpProblem located = new HttpProblem(kind, part + ": " + getMessage());
-        located.more.putAll(more);
+        located.extensionFields.putAll(extensionFields);
         return located;
     }
 
     /**
-     * Sets the time after which the client should repeat the request.
+     * Sets the {@code Retry-After} delay of the response.
      *
-     * @return this
+     * @return this problem
      */
     public HttpProblem retryAfter(int seconds) {
         retryAfterSeconds = seconds;
         return this;
     }
 
-    /** The kind of the problem. */
     public Kind kind() {
         return kind;
     }
 
-    /** The additional fields of this problem. */
+    /** Returns the extension fields, by name. */
     public Map<String, Object> more() {
-        return more;
+        return extensionFields;
     }
 
-    /** Seconds after which the client should repeat the request; 0: not specified. */
+    /** Returns the {@code Retry-After} delay in seconds; 0 if none is set. */
     public int retryAfterSeconds() {
         return retryAfterSeconds;
     }
 
-    /** The text in {@code detail} and {@code message}. */
+    /** Returns the message for the response's fields {@code detail} and {@code message}. */
     public String text() {
         String text = getMessage();
         return text == null ? kind.error() : text;

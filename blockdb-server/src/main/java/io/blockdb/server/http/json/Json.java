@@ -19,19 +19,22 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * Reads and writes JSON as a stream.
+ * Helpers for reading and writing JSON with Jackson's streaming API. Parsers reject duplicate fields, and limit nesting
+ * and lengths.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class Json {
-    /** The longest string in a body: a value in base64, with room for escapes. */
+    /**
+     * The maximum length in characters of a string in a request body. It allows for a value in base64, and for escapes.
+     */
     private static final int STRING_LENGTH_MAX = 64 << 20;
 
     private static final int DEPTH_MAX = 8;
     private static final int NAME_LENGTH_MAX = 256;
     private static final int NUMBER_LENGTH_MAX = 32;
 
-    private static final Pattern OWN_MATTERS =
+    private static final Pattern PARSER_INTERNALS =
             Pattern.compile(" ?\\((start marker at|not recognized as one since) .*\\)");
 
     private static final JsonFactory FACTORY = JsonFactory.builder()
@@ -46,14 +49,13 @@ public final class Json {
 
     private Json() {}
 
-    /** Writes the fields of an object. */
+    /** A callback that writes fields into an open JSON object. */
     @FunctionalInterface
     public interface Fields {
-        /** Writes the fields. */
         void write(JsonGenerator json) throws IOException;
     }
 
-    /** A JSON object in UTF-8. */
+    /** Returns a JSON object with the given fields, encoded in UTF-8. */
     public static byte[] object(Fields fields) {
         try (ByteArrayBuilder bytes = new ByteArrayBuilder(FACTORY._getBufferRecycler())) {
             write(bytes, fields);
@@ -63,7 +65,7 @@ public final class Json {
         }
     }
 
-    /** As {@link #object}, into a stream. */
+    /** Writes a JSON object with the given fields to a stream, and closes the stream. */
     public static void write(OutputStream out, Fields fields) throws IOException {
         try (JsonGenerator json = FACTORY.createGenerator(out)) {
             json.writeStartObject();
@@ -72,12 +74,12 @@ public final class Json {
         }
     }
 
-    /** A successful response: {@code "success":true} and some fields. */
+    /** Returns the body of a successful response: a JSON object with {@code "success":true} and the given fields. */
     public static byte[] success(Fields fields) {
         return object(successful(fields));
     }
 
-    /** The fields after {@code "success":true}. */
+    /** Returns the given fields, preceded by {@code "success":true}. */
     public static Fields successful(Fields fields) {
         return json -> {
             json.writeBooleanField("success", true);
@@ -85,26 +87,33 @@ public final class Json {
         };
     }
 
-    /** Writes to a stream directly. Closing the generator does not close the stream. */
+    /** Creates a generator that writes to a stream. Closing the generator does not close the stream. */
     public static JsonGenerator generator(OutputStream out) throws IOException {
         return FACTORY.createGenerator(out).disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET);
     }
 
-    /** Writes a document as the next value of a generator from this class. The document must leave its stream open. */
+    /**
+     * Writes already serialised JSON as a generator's next value, directly to the underlying stream. The generator must
+     * have been created by this class, and {@code document} must not close the stream.
+     */
     public static void embed(JsonGenerator json, ByteProducer document) throws IOException {
         json.writeRawValue(""); // Writes the colon or the comma.
         json.flush();
         document.writeTo((OutputStream) json.getOutputTarget());
     }
 
-    /** Parses a document in UTF-8. */
+    /** Creates a parser for a UTF-8 document. */
     static JsonParser parser(byte[] document) throws IOException {
         return FACTORY.createParser(document);
     }
 
-    /** The parser's description of a syntax error, without the parts about its own configuration. */
+    /**
+     * Returns Jackson's description of a syntax error, without its references to parser internals, and sanitised for an
+     * error response.
+     */
     static String syntaxErrorMessage(JsonProcessingException e) {
-        return InputSanitizer.text(OWN_MATTERS.matcher(e.getOriginalMessage()).replaceAll(""));
+        return InputSanitizer.text(
+                PARSER_INTERNALS.matcher(e.getOriginalMessage()).replaceAll(""));
     }
 
     /** Writes fields whose values are strings, numbers, booleans and lists of them. */
@@ -115,12 +124,18 @@ public final class Json {
         }
     }
 
-    /** Writes the notes of a read. */
+    /**
+     * Writes the warnings of a historical read as the fields {@code breaks} and {@code warnings}. Empty lists are
+     * omitted.
+     */
     public static void notes(JsonGenerator json, ReadNotes notes) throws IOException {
         fields(json, fieldsOf(notes));
     }
 
-    /** Breaks have a field of their own, because released clients fail an empty search that has warnings. */
+    /**
+     * Converts the warnings of a historical read to JSON fields. Recording gaps go in a separate field, {@code breaks},
+     * because released clients treat an empty search result with {@code warnings} as a failure.
+     */
     static Map<String, Object> fieldsOf(ReadNotes notes) {
         if (notes.isEmpty()) {
             return Map.of();
@@ -133,8 +148,8 @@ public final class Json {
     private static void value(JsonGenerator json, Object value) throws IOException {
         if (value instanceof String text) {
             json.writeString(text);
-        } else if (value instanceof Boolean truth) {
-            json.writeBoolean(truth);
+        } else if (value instanceof Boolean flag) {
+            json.writeBoolean(flag);
         } else if (value instanceof Number number) {
             json.writeNumber(number.longValue());
         } else if (value instanceof Iterable<?> list) {

@@ -13,10 +13,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A body that is a flat object of strings, whole numbers, booleans and lists of strings. All routes except put and
- * batch expect this form.
+ * A parsed request body that is a flat JSON object of strings, integers, booleans and lists of strings. Most routes
+ * take this form; put and batch use {@link WriteRequest}.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class JsonBody {
     private final Map<String, Object> fields = new HashMap<>();
@@ -24,10 +24,10 @@ public final class JsonBody {
     private JsonBody() {}
 
     /**
-     * Reads a body. A missing one counts as an empty object.
+     * Parses a request body. An empty body counts as an empty object.
      *
-     * @param known the fields that are allowed
-     * @throws HttpProblem if the body does not have this form
+     * @param known the field names that are allowed
+     * @throws HttpProblem if the body is not a flat JSON object, or has an unknown field
      */
     public static JsonBody of(byte[] body, String... known) {
         JsonBody result = new JsonBody();
@@ -65,7 +65,7 @@ public final class JsonBody {
                 if (value != null) {
                     fields.put(name, value);
                 } else if (name.equals("on_behalf_of")) {
-                    // A client that has lost its user must not get a write without one.
+                    // Do not treat null as absent: a client that has lost its end user must not write without one.
                     throw HttpProblem.invalid("on_behalf_of must be a string");
                 }
             }
@@ -78,11 +78,11 @@ public final class JsonBody {
     }
 
     /**
-     * Reads a body that is a list of strings.
+     * Parses a request body that is a JSON array of strings.
      *
-     * @param most how many strings are accepted
+     * @param countMax the maximum number of strings
      */
-    public static List<String> listOf(byte[] body, int most) {
+    public static List<String> listOf(byte[] body, int countMax) {
         WriteRequest.checkUtf8(body);
         try (JsonParser json = Json.parser(body)) {
             if (json.nextToken() != JsonToken.START_ARRAY) {
@@ -92,10 +92,10 @@ public final class JsonBody {
             if (json.nextToken() != null) {
                 throw HttpProblem.invalid("the body continues after its JSON array");
             }
-            if (texts.size() > most) {
+            if (texts.size() > countMax) {
                 throw new HttpProblem(
                         HttpProblem.Kind.TOO_LARGE,
-                        "the body has " + texts.size() + " strings: the maximum is " + most);
+                        "the body has " + texts.size() + " strings: the maximum is " + countMax);
             }
             return texts;
         } catch (IOException e) {
@@ -128,7 +128,7 @@ public final class JsonBody {
         return texts;
     }
 
-    /** A list of strings; empty if the field is missing. */
+    /** Returns a field that is a list of strings; empty if the field is missing. */
     public List<String> texts(String name) {
         Object value = fields.get(name);
         if (value == null) {
@@ -140,7 +140,7 @@ public final class JsonBody {
         return list.stream().map(String.class::cast).toList();
     }
 
-    /** A string; null if the field is missing. */
+    /** Returns a string field; null if the field is missing. */
     public @Nullable String text(String name) {
         Object value = fields.get(name);
         if (value != null && !(value instanceof String)) {
@@ -149,12 +149,15 @@ public final class JsonBody {
         return (String) value;
     }
 
-    /** The end user and the reference that the body names. */
+    /**
+     * Returns the end user and the reference to record with a write, from the fields {@code on_behalf_of} and
+     * {@code reference}.
+     */
     public Author onBehalfOf() {
         return NameValidator.onBehalfOf(text("on_behalf_of"), text("reference"));
     }
 
-    /** A string that is required. */
+    /** Returns a string field, and rejects the request if the field is missing. */
     public String requiredText(String name) {
         String text = text(name);
         if (text == null) {
@@ -163,12 +166,12 @@ public final class JsonBody {
         return text;
     }
 
-    /** Whether a field is there, and not null. */
+    /** Returns whether a field is present and not null. */
     public boolean has(String name) {
         return fields.get(name) != null;
     }
 
-    /** A boolean, or a default. */
+    /** Returns a boolean field, or {@code byDefault} if the field is missing. */
     public boolean flag(String name, boolean byDefault) {
         Object value = fields.get(name);
         if (value != null && !(value instanceof Boolean)) {
@@ -177,7 +180,7 @@ public final class JsonBody {
         return value == null ? byDefault : (Boolean) value;
     }
 
-    /** A whole number that is not negative, or a default. */
+    /** Returns a non-negative integer field, or {@code byDefault} if the field is missing. */
     public long number(String name, long byDefault) {
         Object value = fields.get(name);
         if (value != null && (!(value instanceof Long number) || number < 0)) {

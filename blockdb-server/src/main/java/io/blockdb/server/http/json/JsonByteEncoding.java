@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
-/** How keys and values, which are bytes, are written in JSON: as text if they are valid UTF-8, else in base64. */
+/** The encoding of keys and values, which are byte strings, as JSON strings: UTF-8 text or base64. */
 public enum JsonByteEncoding {
     /** The bytes as UTF-8 text. */
     TEXT,
@@ -19,7 +19,7 @@ public enum JsonByteEncoding {
     BASE64;
 
     /**
-     * The encoding with that name.
+     * Returns the encoding that a request names.
      *
      * @param name {@code text}, {@code base64}, or null for text
      * @throws HttpProblem if there is no such encoding
@@ -34,7 +34,7 @@ public enum JsonByteEncoding {
         throw HttpProblem.invalid("encoding must be text or base64, is '" + InputSanitizer.text(name) + "'");
     }
 
-    /** The encoding's name. */
+    /** Returns the name of this encoding in the API: {@code text} or {@code base64}. */
     String label() {
         return this == TEXT ? "text" : "base64";
     }
@@ -69,12 +69,15 @@ public enum JsonByteEncoding {
         return bytes;
     }
 
-    /** The encoding that can represent these bytes: this one, or base64 if they are not valid UTF-8. */
+    /**
+     * Returns an encoding that can represent both byte strings: this encoding, or base64 if either is not valid UTF-8.
+     * Null arguments are ignored.
+     */
     public JsonByteEncoding orBase64(byte @Nullable [] first, byte @Nullable [] second) {
         return this == TEXT && isUtf8(first) && isUtf8(second) ? TEXT : BASE64;
     }
 
-    /** Writes bytes as a string. The encoding must {@linkplain #orBase64 fit them}. */
+    /** Writes bytes as a JSON string. For {@link #TEXT}, they must be valid UTF-8; see {@link #orBase64}. */
     public void write(JsonGenerator json, byte[] bytes) throws IOException {
         if (this == TEXT) {
             json.writeUTF8String(bytes, 0, bytes.length);
@@ -83,7 +86,7 @@ public enum JsonByteEncoding {
         }
     }
 
-    /** The bytes as a string. */
+    /** Encodes bytes as a string in this encoding. */
     public String show(byte[] bytes) {
         return this == TEXT
                 ? new String(bytes, StandardCharsets.UTF_8)

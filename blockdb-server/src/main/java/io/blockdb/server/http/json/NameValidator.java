@@ -6,19 +6,30 @@ import io.blockdb.db.KeyRange;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Checks the keys and the names of tables that clients send. */
+/**
+ * Validates and parses the keys, key ranges, table names and end users in requests. Invalid input raises an
+ * {@link HttpProblem}.
+ */
 public final class NameValidator {
-    /** Maximum length of a key (LEDGER.md, section Entry). */
+    /** The maximum length of a key in bytes (LEDGER.md, section Entry). */
     public static final int KEY_LENGTH_MAX = 64_000;
 
     private NameValidator() {}
 
-    /** Checks that the ledger can store a key. */
+    /**
+     * Returns a key after checking that it has 1 to {@link #KEY_LENGTH_MAX} bytes.
+     *
+     * @param what the name of the key in error messages
+     */
     public static byte[] checkedKey(byte[] key, String what) {
         return checkedKey(key, what, KEY_LENGTH_MAX);
     }
 
-    /** Checks the length of a key. */
+    /**
+     * Returns a key after checking that it has 1 to {@code lengthMax} bytes.
+     *
+     * @param what the name of the key in error messages
+     */
     public static byte[] checkedKey(byte[] key, String what, int lengthMax) {
         if (key.length == 0) {
             throw HttpProblem.invalid(what + " is empty: a key has 1 to " + lengthMax + " bytes");
@@ -31,7 +42,7 @@ public final class NameValidator {
         return key;
     }
 
-    /** The table with that name; null: {@code default}. */
+    /** Parses a table name. Null stands for the table {@code default}. */
     public static TableName table(@Nullable String name) {
         if (name == null) {
             return TableName.DEFAULT;
@@ -43,7 +54,7 @@ public final class NameValidator {
         }
     }
 
-    /** The table of that name, which must not be one of BlockDB's own. */
+    /** Parses a table name, and rejects system tables. Null stands for the table {@code default}. */
     public static TableName clientTable(@Nullable String text) {
         TableName name = table(text);
         if (name.isSystem()) {
@@ -53,24 +64,27 @@ public final class NameValidator {
     }
 
     /**
-     * The range of {@code prefix}, or of {@code from} and {@code to}.
+     * Returns the key range given by the parameter {@code prefix}, or by {@code from} and {@code to}.
      *
-     * @param texts gives each of these by its name, or null
+     * @param parameters looks up a request parameter by name, and returns null if it is absent
      */
-    public static KeyRange range(Function<String, @Nullable String> texts, JsonByteEncoding encoding) {
+    public static KeyRange range(Function<String, @Nullable String> parameters, JsonByteEncoding encoding) {
         return range(
-                bytes(texts, "prefix", encoding),
-                bytes(texts, "from", encoding),
-                bytes(texts, "to", encoding),
+                bytes(parameters, "prefix", encoding),
+                bytes(parameters, "from", encoding),
+                bytes(parameters, "to", encoding),
                 "from or to");
     }
 
-    /** The same with {@code from_key} and {@code to_key}, for a route whose {@code from} and {@code to} are moments. */
-    public static KeyRange keyRange(Function<String, @Nullable String> texts, JsonByteEncoding encoding) {
+    /**
+     * Returns the key range given by the parameter {@code prefix}, or by {@code from_key} and {@code to_key}. Used by
+     * routes whose {@code from} and {@code to} are points in time.
+     */
+    public static KeyRange keyRange(Function<String, @Nullable String> parameters, JsonByteEncoding encoding) {
         return range(
-                bytes(texts, "prefix", encoding),
-                bytes(texts, "from_key", encoding),
-                bytes(texts, "to_key", encoding),
+                bytes(parameters, "prefix", encoding),
+                bytes(parameters, "from_key", encoding),
+                bytes(parameters, "to_key", encoding),
                 "from_key or to_key");
     }
 
@@ -83,12 +97,15 @@ public final class NameValidator {
     }
 
     private static byte @Nullable [] bytes(
-            Function<String, @Nullable String> texts, String name, JsonByteEncoding encoding) {
-        String text = texts.apply(name);
+            Function<String, @Nullable String> parameters, String name, JsonByteEncoding encoding) {
+        String text = parameters.apply(name);
         return text == null ? null : encoding.decode(name, text);
     }
 
-    /** The end user and the reference of a write, from the fields or parameters of these names. */
+    /**
+     * Validates a write's {@code on_behalf_of} and {@code reference}, either of which may be null, and combines them
+     * into an author.
+     */
     public static Author onBehalfOf(@Nullable String endUser, @Nullable String reference) {
         try {
             return Author.requested(endUser, reference);

@@ -11,18 +11,20 @@ import java.io.UncheckedIOException;
 import java.util.Base64;
 
 /**
- * The position at which a listing continues. Its text is opaque to clients, and does not expire, because the ledger is
- * never rewritten.
+ * The position at which a paginated result continues. Its string form is opaque to clients, and never expires, because
+ * the ledger is append-only.
  *
  * @param ledger the ledger's id in hex
- * @param height the newest block when the listing began, so that all pages show the same state; -1: not used
- * @param sequence the sequence number to continue from, or 0
- * @param key the key to continue from
+ * @param height the height of the newest block when the first page was read, so that all pages show the same snapshot;
+ *     -1 for a history. A list of erasures stores the shard here
+ * @param sequence the sequence number to continue from. Scans and searches store their {@code ReadPoint.expiryCode}
+ *     here
+ * @param key the key or search position to continue from
  */
 public record PaginationCursor(String ledger, long height, long sequence, byte[] key) {
     private static final int VERSION = 1;
 
-    /** The cursor as text for the client. */
+    /** Encodes this cursor as a base64url string for the client. */
     public String text() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
@@ -68,15 +70,18 @@ public record PaginationCursor(String ledger, long height, long sequence, byte[]
         }
     }
 
-    /** The cursor of a history. One byte in place of the key marks the order with the newest revision first. */
+    /**
+     * Creates the cursor for a key's history. Its key field only marks the order: one byte for newest first, and none
+     * for oldest first.
+     */
     public static PaginationCursor ofHistory(String ledger, long next, boolean reverse) {
         return new PaginationCursor(ledger, -1, next, new byte[reverse ? 1 : 0]);
     }
 
     /**
-     * The sequence number at which the history of a key continues.
+     * Returns the sequence number at which a key's history continues.
      *
-     * @throws HttpProblem if the cursor belongs to another kind of listing, or to the other order
+     * @throws HttpProblem if this is not a history cursor, or is for the opposite order
      */
     public long nextRevision(boolean reverse) {
         if (!equals(ofHistory(ledger, sequence, reverse))) {
@@ -86,15 +91,18 @@ public record PaginationCursor(String ledger, long height, long sequence, byte[]
     }
 
     /**
-     * Where a listing continues.
+     * The decoded cursor of a scan or search.
      *
-     * @param cut the moment at which it began
-     * @param position the key or the position to continue from
-     * @param expiry as {@code ReadPoint.expiryCode}
+     * @param cut the snapshot at which the first page was read
+     * @param position the key or search position to continue from
+     * @param expiry the time at which expiry is evaluated, encoded by {@code ReadPoint.expiryCode}
      */
     public record DecodedCursor(Cut cut, byte[] position, long expiry) {}
 
-    /** The text of the cursor of a listing. The cut of several ledgers stands in front of it. */
+    /**
+     * Encodes the cursor of a scan or search. With several shards, the string begins with the cross-shard snapshot and
+     * a tilde.
+     */
     public static String text(String ledger, Cut cut, byte[] position, long expiry) {
         return cut.heights().size() == 1
                 ? new PaginationCursor(ledger, cut.height(0), expiry, position).text()
@@ -102,10 +110,11 @@ public record PaginationCursor(String ledger, long height, long sequence, byte[]
     }
 
     /**
-     * Parses the cursor of a listing.
+     * Decodes the cursor of a scan or search.
      *
-     * @param ledger id of the first ledger, in hex
-     * @throws HttpProblem if it is not the cursor of a listing of so many ledgers
+     * @param ledger the id of the first ledger, in hex
+     * @param ledgers the number of ledgers that the request reads
+     * @throws HttpProblem if the cursor is malformed, or is for another ledger or number of ledgers
      */
     public static DecodedCursor resume(String text, String ledger, int ledgers) {
         int end = text.indexOf('~');
@@ -117,7 +126,7 @@ public record PaginationCursor(String ledger, long height, long sequence, byte[]
         return new DecodedCursor(cut, cursor.key, cursor.sequence);
     }
 
-    /** The refusal of a cursor that does not fit. */
+    /** Returns the 400 error for a cursor that is malformed, or does not match the request or the data. */
     public static HttpProblem bad() {
         return HttpProblem.invalid(
                 "this cursor was not issued for this listing, or the server has lost the data it refers to"

@@ -24,10 +24,10 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Writes reports from records, with Jackson databind. A component {@code ledgerId} becomes the field {@code ledger_id}.
- * Databind takes a while to load, so puts, gets and probes do without this class.
+ * Serialises Java records, such as status reports, with Jackson databind. A component {@code ledgerId} becomes the
+ * field {@code ledger_id}. Databind is slow to load, so puts, gets and health probes do not use this class.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class RecordJson {
     private static final ObjectMapper MAPPER = JsonMapper.builder()
@@ -45,7 +45,10 @@ public final class RecordJson {
             .addMixIn(BackupReport.class, SequenceMixIn.class)
             .build();
 
-    /** For the engine's records. Their keys and shards are written by hand. */
+    /**
+     * A Jackson mix-in for the storage engine's records. It renames {@code sequence}, and omits {@code key} and
+     * {@code shards}, which the routes write themselves.
+     */
     @JsonIgnoreProperties({"key", "shards"})
     private interface SequenceMixIn {
         @JsonProperty("sequence_number")
@@ -60,7 +63,7 @@ public final class RecordJson {
         MAPPER.writeValue(json, value);
     }
 
-    /** Writes the components of a record as fields of the object that is open. */
+    /** Writes the components of a record as fields of the currently open JSON object. */
     public static void fields(JsonGenerator json, Record report) throws IOException {
         SerializerProvider provider = MAPPER.getSerializerProviderInstance();
         provider.findValueSerializer(report.getClass())

@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Writes what a search tells beside its entries. Numbers have all their digits. */
+/**
+ * Writes the search-specific parts of a result as JSON: groups, selected fields, and counts of missing or unreadable
+ * fields (gaps). Decimal numbers are written exactly, without an exponent.
+ */
 public final class SearchResultJson {
     private SearchResultJson() {}
 
@@ -49,16 +52,17 @@ public final class SearchResultJson {
     }
 
     /**
-     * Writes an entry with the fields that a query has chosen. Returns about how many bytes that takes.
+     * Writes an entry with the fields that a query selects, and returns its approximate size in bytes.
      *
-     * @param whole whether to write the value too
+     * @param withValue whether to write the entry's whole value too
      */
-    public static long selected(JsonGenerator json, Query query, Entry entry, boolean whole, JsonByteEncoding encoding)
+    public static long selected(
+            JsonGenerator json, Query query, Entry entry, boolean withValue, JsonByteEncoding encoding)
             throws IOException {
         Revision revision = entry.revision();
         long length = revision.key().length;
         json.writeStartObject();
-        if (whole) {
+        if (withValue) {
             length = EntryJson.content(json, entry, encoding);
         } else {
             EntryJson.key(json, revision.key(), encoding);

@@ -17,27 +17,27 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the bodies of put and batch as a stream.
+ * The parsed body of a put or batch request. Its static methods parse and validate such bodies with a streaming parser.
  *
  * @param operations the operations, in order
- * @param onBehalfOf the end user and the reference of all of them
+ * @param onBehalfOf the end user and the reference to record with all operations
  */
 public record WriteRequest(List<Write> operations, Author onBehalfOf) {
     private static final long TTL_SECONDS_MAX = 100L * 366 * 24 * 3600;
-    /** The latest expiry time that an entry can hold. */
+    /** The latest expiry time that an entry can store, in microseconds since the Unix epoch. */
     private static final long EXPIRES_AT_MAX = (1L << 53) - 1;
 
     private static final String FIELDS = "key, value, table, encoding, ttl_seconds, expires_at, if_sequence, if_absent";
     private static final String FIELDS_OF_PUT = FIELDS + ", on_behalf_of, reference";
 
     /**
-     * One operation.
+     * One put or delete.
      *
-     * @param value null: a delete
-     * @param ttlSeconds seconds after which the entry expires; 0: never, or at {@code expiresAt}
-     * @param expiresAt when the entry expires, in microseconds since the Unix epoch; 0: never, or after
-     *     {@code ttlSeconds}
-     * @param condition what must be true of the key; null: nothing
+     * @param value the value to put; null for a delete
+     * @param ttlSeconds the lifetime of the entry; 0 if none is given
+     * @param expiresAt when the entry expires, in microseconds since the Unix epoch; 0 if not given. At most one of
+     *     this and {@code ttlSeconds} is set
+     * @param condition the precondition on the key; null for an unconditional write
      */
     public record Write(
             TableName table,
@@ -47,7 +47,10 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
             long ttlSeconds,
             long expiresAt,
             @Nullable Condition condition) {
-        /** The same operation with the condition of a header, if there is one. */
+        /**
+         * Returns this operation with the condition from an HTTP header added, or unchanged if {@code header} is null.
+         * The body must not have set a condition too.
+         */
         public Write with(@Nullable Condition header) {
             if (header != null && condition != null) {
                 throw HttpProblem.invalid("a condition in a header cannot be combined with if_sequence or if_absent");
@@ -56,7 +59,7 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
         }
     }
 
-    /** The fields of one object, collected until all have been read. */
+    /** Collects the JSON fields of one operation, which are validated together once all have been read. */
     private static final class Fields {
         private final String what;
         private @Nullable String type;
@@ -68,7 +71,9 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
         private @Nullable String reference;
         private long ttlSeconds;
         private long expiresAt;
-        /** 0: no condition. No client's entry has this sequence. */
+        /**
+         * The sequence number that the key's entry must have, or 0 for no condition. No client entry has sequence 0.
+         */
         private long ifSequence;
 
         private boolean ifAbsent;
@@ -109,17 +114,18 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
             if (!delete && value == null) {
                 throw HttpProblem.invalid(what + "the field 'value' is missing");
             }
-            JsonByteEncoding how = JsonByteEncoding.named(encoding);
+            JsonByteEncoding byteEncoding = JsonByteEncoding.named(encoding);
             byte[] keyBytes = NameValidator.checkedKey(
-                    how.decode(what + "the key", key), what + "the key", config.get(LimitSettings.KEY_SIZE));
+                    byteEncoding.decode(what + "the key", key), what + "the key", config.get(LimitSettings.KEY_SIZE));
             byte[] valueBytes =
-                    value == null ? null : checkedValue(how.decode(what + "the value", value), what, config);
+                    value == null ? null : checkedValue(byteEncoding.decode(what + "the value", value), what, config);
             TableName name = NameValidator.table(table);
             if (name.isSystem()) {
                 throw HttpProblem.invalid(what + "table '" + InputSanitizer.text(name.toString())
                         + "' is reserved: names that begin with _ belong to BlockDB");
             }
-            return new Write(name, keyBytes, valueBytes, how, ttlSeconds, expiresAt, condition(name, keyBytes));
+            return new Write(
+                    name, keyBytes, valueBytes, byteEncoding, ttlSeconds, expiresAt, condition(name, keyBytes));
         }
 
         private @Nullable Condition condition(TableName name, byte[] keyBytes) {
@@ -131,17 +137,18 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
     }
 
     /**
-     * Defaults for what the body does not specify. They come from the query.
+     * The defaults for operations that do not specify a table or encoding, from the query string or the enclosing
+     * batch.
      *
-     * @param table the table; null: {@code default}
-     * @param encoding the encoding of keys and values; null: text
+     * @param table the table; null for the table {@code default}
+     * @param encoding the encoding of keys and values; null for text
      */
     public record Defaults(@Nullable String table, @Nullable String encoding) {}
 
     /**
-     * Checks the length of a value.
+     * Returns a value after checking it against the configured size limit.
      *
-     * @param what precedes the message, such as {@code operation 3: }
+     * @param what the prefix of the error message, such as {@code operation 3: }
      */
     public static byte[] checkedValue(byte[] value, String what, ServerConfig config) {
         if (value.length > config.get(LimitSettings.VALUE_SIZE)) {
@@ -153,7 +160,7 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
         return value;
     }
 
-    /** Reads the body of put. */
+    /** Parses the body of a put request. */
     public static WriteRequest put(byte[] body, Defaults defaults, ServerConfig config) {
         return read(body, json -> {
             Fields fields = new Fields("");
@@ -165,7 +172,7 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
         });
     }
 
-    /** Reads the body of batch. */
+    /** Parses the body of a batch request. */
     public static WriteRequest batch(byte[] body, Defaults defaults, ServerConfig config) {
         return read(body, json -> operations(json, defaults, config));
     }
@@ -214,9 +221,9 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
                     "operations is empty: a batch has 1 to " + config.get(LimitSettings.BATCH_OPERATIONS) + " of them");
         }
         long bytes = 0;
-        Defaults ofAll = new Defaults(table, encoding);
+        Defaults batchDefaults = new Defaults(table, encoding);
         for (Fields fields : read) {
-            Write write = withNumber(fields.orElse(ofAll), operations.size(), config);
+            Write write = withNumber(fields.orElse(batchDefaults), operations.size(), config);
             byte[] value = write.value();
             bytes += write.key().length + (value == null ? 0 : value.length);
             operations.add(write);
@@ -230,11 +237,14 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
         return new WriteRequest(operations, NameValidator.onBehalfOf(endUser, reference));
     }
 
-    /** Reads the body of batches. Together they have no more operations than one batch may have. */
+    /**
+     * Parses the body of a request with several batches. The limit on the operations of one batch applies to their
+     * total.
+     */
     public static List<WriteRequest> batches(byte[] body, ServerConfig config) {
         return read(body, json -> {
             List<WriteRequest> batches = new ArrayList<>();
-            int most = config.get(LimitSettings.BATCH_OPERATIONS);
+            int operationsMax = config.get(LimitSettings.BATCH_OPERATIONS);
             expectObject(json, "the body");
             for (int count = 0; json.nextToken() != JsonToken.END_OBJECT; ) {
                 if (!json.currentName().equals("batches")) {
@@ -246,9 +256,9 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
                     WriteRequest batch = batchOfMany(json, "batch " + batches.size(), config);
                     batches.add(batch);
                     count += batch.operations().size();
-                    if (count > most) {
+                    if (count > operationsMax) {
                         throw new HttpProblem(
-                                HttpProblem.Kind.TOO_LARGE, "a request has at most " + most + " operations");
+                                HttpProblem.Kind.TOO_LARGE, "a request has at most " + operationsMax + " operations");
                     }
                 }
             }
@@ -291,13 +301,13 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
             }
             return result;
         } catch (JsonProcessingException e) {
-            throw HttpProblem.invalid("the body is not JSON: " + Json.syntaxErrorMessage(e) + place(e));
+            throw HttpProblem.invalid("the body is not JSON: " + Json.syntaxErrorMessage(e) + location(e));
         } catch (IOException e) {
             throw HttpProblem.invalid("the body is not JSON: " + InputSanitizer.text(String.valueOf(e.getMessage())));
         }
     }
 
-    private static String place(JsonProcessingException e) {
+    private static String location(JsonProcessingException e) {
         return e.getLocation() == null
                 ? ""
                 : " (line " + e.getLocation().getLineNr() + ", column "
@@ -305,9 +315,9 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
     }
 
     /**
-     * Jackson accepts surrogates that are encoded in UTF-8. No valid text contains them, so they must not reach the
-     * ledger. Jackson also accepts UTF-16 and UTF-32, which contain zero bytes. A proxy that inspects requests would
-     * read such a body differently.
+     * Rejects a body that is not strict UTF-8, or contains a zero byte. Jackson would accept UTF-8-encoded surrogates,
+     * which are not valid text and must not reach the ledger. It would also accept UTF-16 and UTF-32, recognisable by
+     * their zero bytes, which a proxy that inspects requests would read differently.
      */
     static void checkUtf8(byte[] body) {
         boolean ascii = true;
@@ -324,7 +334,7 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
         }
     }
 
-    private static void object(JsonParser json, Fields fields, boolean typed) throws IOException {
+    private static void object(JsonParser json, Fields fields, boolean inBatch) throws IOException {
         expectObject(json, fields.what.isEmpty() ? "the body" : fields.what + "it");
         while (json.nextToken() != JsonToken.END_OBJECT) {
             String name = json.currentName();
@@ -337,7 +347,8 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
                 case "ttl_seconds" -> fields.ttlSeconds = number(json, fields.what, name, TTL_SECONDS_MAX);
                 case "expires_at" -> fields.expiresAt = number(json, fields.what, name, EXPIRES_AT_MAX);
                 case "if_sequence" -> {
-                    // A client that has no number must not get an unconditional write.
+                    // Do not treat null as absent: a client that lacks the sequence number must not get an
+                    // unconditional write.
                     if (json.currentToken() == JsonToken.VALUE_NULL) {
                         throw HttpProblem.invalid(fields.what + "if_sequence must be a whole number");
                     }
@@ -349,15 +360,15 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
                         throw HttpProblem.invalid(fields.what + "if_absent must be true or false");
                     }
                 }
-                case "on_behalf_of" -> fields.endUser = ofWholeWrite(json, fields, typed, name);
-                case "reference" -> fields.reference = ofWholeWrite(json, fields, typed, name);
+                case "on_behalf_of" -> fields.endUser = ofWholeWrite(json, fields, inBatch, name);
+                case "reference" -> fields.reference = ofWholeWrite(json, fields, inBatch, name);
                 case "type" -> {
-                    if (!typed) {
+                    if (!inBatch) {
                         throw unknown(fields.what, name, FIELDS_OF_PUT);
                     }
                     fields.type = text(json, fields.what, name);
                 }
-                default -> throw unknown(fields.what, name, typed ? "type, " + FIELDS : FIELDS_OF_PUT);
+                default -> throw unknown(fields.what, name, inBatch ? "type, " + FIELDS : FIELDS_OF_PUT);
             }
         }
     }
@@ -376,7 +387,10 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
         }
     }
 
-    /** The ledger hashes the exact bytes of a value, so the client must choose how a document is serialised. */
+    /**
+     * Reads the field {@code value}, which must be a string. Objects and arrays are rejected, because the ledger hashes
+     * a value's exact bytes, so the client must choose the serialisation.
+     */
     private static String value(JsonParser json, String what) throws IOException {
         if (json.isExpectedStartObjectToken() || json.isExpectedStartArrayToken()) {
             throw HttpProblem.invalid(what + "value must be a string. To store a JSON object or array, serialise it"

@@ -91,8 +91,8 @@ class Administration:
     ) -> Table:
         """Creates a table, and returns its settings.
 
-        If the table already exists, it keeps its constraint (`require`), and `Table.differences` lists the settings
-        that differ from the requested ones.
+        If the table was already created, a different `policy` or `erasable` is rejected. The table keeps its constraint
+        (`require`), and `Table.differences` lists the settings that differ from the requested ones.
         """
         body: dict[str, object] = {"name": name, "policy": policy, "erasable": erasable, "proved": proved}
         return self._transport.call(self._writer.request("tables", body | {"require": require or None}), read_table)

@@ -20,13 +20,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists what clients have written to a ledger, without values: lately, or together with an entry. A caller gets the
- * entries whose receipts it may get.
+ * Lists client writes to a ledger, without their values: either the most recent ones, or those in the same batch as a
+ * given entry. A caller sees only the entries whose receipts it is permitted to get.
  *
- * <p>Threading: any thread. Calls block.
+ * <p>Threading: thread-safe. Calls block.
  */
 public final class ActivityService {
-    /** How far the search for the newest entries goes back. Most blocks may be of tables that the caller cannot see. */
+    /**
+     * The maximum number of blocks that are searched for recent writes. A limit is needed because the caller may be
+     * unable to see most entries.
+     */
     private static final int BLOCKS_MAX = 256;
 
     private static final long BYTES_MAX = 16 << 20;
@@ -36,21 +39,21 @@ public final class ActivityService {
     private final ProofService proofs;
 
     /**
-     * An entry of a client's table.
+     * An entry in a client table, as opposed to a system table.
      *
-     * @param sequence its sequence
-     * @param block the header of its block
-     * @param leaf what is hashed of it
+     * @param sequence the entry's sequence number
+     * @param block the header of the entry's block
+     * @param leaf the entry's Merkle leaf data
      */
     public record Write(long sequence, BlockHeader block, EntryLeaf leaf) {}
 
     /**
-     * What was committed together in one ledger.
+     * The writes that were committed atomically in one ledger.
      *
-     * @param transaction its id; null for a plain batch
-     * @param writes a page of those that the caller may see
-     * @param count how many the caller may see
-     * @param withheld whether there are others
+     * @param transaction the transaction's id; null for a plain batch
+     * @param writes one page of the writes that the caller may see
+     * @param count the total number of writes that the caller may see
+     * @param withheld whether the batch also has writes that the caller may not see
      */
     public record Batch(@Nullable String transaction, List<Write> writes, int count, boolean withheld) {}
 
@@ -59,7 +62,10 @@ public final class ActivityService {
         this.proofs = proofs;
     }
 
-    /** The newest writes, the newest first. */
+    /**
+     * Returns up to {@code limit} of the most recent writes, newest first. Only a bounded number of blocks is searched,
+     * so older writes may be omitted.
+     */
     public List<Write> recent(LedgerTarget target, int limit) throws IOException {
         BlockDb db = current(target);
         long newest = db.snapshot().height();
@@ -73,7 +79,7 @@ public final class ActivityService {
             bytes += block.frameLength();
             for (int i = block.entryCount() - 1; i >= 0 && writes.size() < limit; i--) {
                 TableName table = block.leaf(i).table();
-                if (!table.isSystem() && sees(caller, table)) {
+                if (!table.isSystem() && maySee(caller, table)) {
                     writes.add(write(block, i));
                 }
             }
@@ -82,9 +88,9 @@ public final class ActivityService {
     }
 
     /**
-     * The batch that has the entry with a sequence.
+     * Returns a page of the batch that contains the entry with the given sequence number.
      *
-     * @param skip how many of its writes to pass before the first one that is listed
+     * @param skip the number of visible writes to skip before the page
      */
     public Batch batch(LedgerTarget target, long sequence, int skip, int limit) throws IOException {
         BlockDb db = current(target);
@@ -97,7 +103,7 @@ public final class ActivityService {
         LedgerBlock block = read(db, db.blockOf(sequence).height());
         Caller caller = ProofService.reader(target);
         int first = (int) (sequence - block.header().firstSequence());
-        if (!sees(caller, block.leaf(first).table())) {
+        if (!maySee(caller, block.leaf(first).table())) {
             caller.requireAudit();
         }
         while (first > 0 && block.leaf(first - 1).joined()) {
@@ -118,7 +124,7 @@ public final class ActivityService {
             if (leaf.table().equals(TRANSACTIONS)) {
                 transaction = new String(leaf.key(), StandardCharsets.UTF_8);
             } else if (!leaf.table().isSystem()) {
-                if (!sees(caller, leaf.table())) {
+                if (!maySee(caller, leaf.table())) {
                     withheld = true;
                 } else if (count++ >= skip && writes.size() < limit) {
                     writes.add(write(block, i));
@@ -139,7 +145,7 @@ public final class ActivityService {
         }
     }
 
-    private static boolean sees(Caller caller, TableName table) {
+    private static boolean maySee(Caller caller, TableName table) {
         return caller.mayAudit() || caller.mayRead(table);
     }
 

@@ -19,22 +19,27 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Names the keys in other shards to or from which {@code RENAME} has moved a value. The engine sees only its own
- * ledger. Such a rename is a put and a delete in one transaction, whose bundle has both. The bundle has no values, so a
- * named key is only a candidate.
+ * Finds keys in other shards that may hold a copy of an erased value, because the Redis command {@code RENAME} has
+ * moved the value to or from them. The storage engine cannot find these, because it sees only its own ledger.
  *
- * <p>Threading: any thread.
+ * <p>A cross-shard rename is a put and a delete in one transaction, so both appear in that transaction's receipt
+ * bundle. A bundle has no values, so each key found is only a candidate.
+ *
+ * <p>Threading: thread-safe.
  */
 record CrossShardRenames(ProofService proofs) {
     private static final int REVISIONS_MAX = 1_000;
     private static final int REVISION_BYTES_MAX = 1 << 20;
 
-    /** Each bundle costs a call to every shard. */
+    /** The maximum number of transactions that are examined. Fetching each one's bundle costs a call to every shard. */
     private static final int BUNDLES_MAX = 20;
 
     private static final int NAMED_MAX = 20;
 
-    /** The warnings for the newest revisions of a key. It never fails, because the erasure has succeeded. */
+    /**
+     * Returns a warning for each key in another shard that may hold a copy of one of this key's newest revisions. A
+     * failed search becomes a warning too, because the erasure itself has succeeded.
+     */
     List<String> warnings(LedgerTarget target, BlockDb db, TableName table, byte[] key) {
         Set<String> warnings = new LinkedHashSet<>();
         try {
@@ -53,7 +58,10 @@ record CrossShardRenames(ProofService proofs) {
         return List.copyOf(warnings);
     }
 
-    /** The deletes of a transaction that has put the key, or the puts of one that has deleted it. */
+    /**
+     * Returns the writes that could be the other half of a rename of {@code key}: the transaction's deletes if it has
+     * put the key, or its puts if it has deleted the key.
+     */
     private static List<EntryLeaf> counterparts(List<EntryLeaf> writes, byte[] key) {
         return writes.stream()
                 .filter(own -> Arrays.equals(own.key(), key))

@@ -7,23 +7,27 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads a page of erasures from a replica of any release. */
+/** Reads a page of erasures from a replica, falling back to the older call for members of release 0.3.0. */
 final class ErasurePages {
     private ErasurePages() {}
 
-    /** As {@link Reporter#erasurePage}. The page of a member of 0.3.0 may be empty although more follow. */
+    /**
+     * Returns a page of a replica's erasures. The parameters are those of {@link Reporter#erasurePage}. A page from a
+     * member of release 0.3.0 may be empty although more pages follow.
+     */
     static ErasurePage of(Reporter replica, boolean pendingOnly, long pendingFrom, long from, int countMax)
             throws IOException {
         try {
             return replica.erasurePage(pendingOnly, pendingFrom, from, countMax);
         } catch (NotServedException unknownCall) {
-            // If the member does not serve the shard at all, this call fails in the same way.
+            // Fall back to the older call. If the member does not serve the shard at all, that throws the same
+            // exception.
             Reporter.Erasures found = replica.erasures(pendingOnly && pendingFrom == Long.MAX_VALUE, from - 1);
-            return cut(found, pendingOnly, pendingFrom, countMax);
+            return toPage(found, pendingOnly, pendingFrom, countMax);
         }
     }
 
-    private static ErasurePage cut(Reporter.Erasures found, boolean pendingOnly, long pendingFrom, int countMax) {
+    private static ErasurePage toPage(Reporter.Erasures found, boolean pendingOnly, long pendingFrom, int countMax) {
         List<Erasure> page = new ArrayList<>();
         long next = -1;
         for (Erasure erasure : found.page()) {

@@ -14,18 +14,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the background erasure go on in every ledger of a server's database.
+ * Resumes age-based background erasure in every shard, after a restore, recovery or repair has paused it.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class ErasureResumption {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
 
     private final Node node;
     private final int shards;
-    private final NodeShards.@Nullable ServiceLocator<WaitingErasure> offered;
+    private final NodeShards.@Nullable ServiceLocator<WaitingErasure> remoteShards;
 
-    /** The erasure of one shard, on any member that holds it. */
+    /**
+     * The remote interface that resumes one shard's paused erasure. Every member with a replica of the shard implements
+     * it.
+     */
     interface WaitingErasure {
         List<String> resume(boolean dryRun, String author) throws IOException;
     }
@@ -34,27 +37,33 @@ final class ErasureResumption {
         NodeShards all = node.shards();
         this.node = node;
         this.shards = all == null ? 1 : all.count();
-        this.offered = all == null
+        this.remoteShards = all == null
                 ? null
                 : all.offer(
                         WaitingErasure.class,
-                        PATIENCE,
+                        CALL_TIMEOUT,
                         shard -> (dryRun, author) -> resumeIn(node.ledger(shard), dryRun, author));
     }
 
-    /** As {@code Maintenance.resumeErasure}. After a failure, a repetition resumes the rest. */
+    /**
+     * Resumes erasure in each shard in turn, and returns a sentence for each recording gap that had paused it. After a
+     * failure, calling this again resumes the remaining shards.
+     *
+     * @param dryRun whether to return the sentences without resuming
+     */
     List<String> resume(boolean dryRun, String author) throws IOException {
-        if (offered == null) {
+        if (remoteShards == null) {
             return resumeIn(node, dryRun, author);
         }
         List<String> all = new ArrayList<>();
         for (int shard = 0; shard < shards; shard++) {
             try {
-                for (String sentence : offered.service().call(shard, replica -> replica.resume(dryRun, author))) {
+                for (String sentence : remoteShards.service().call(shard, replica -> replica.resume(dryRun, author))) {
                     all.add(sentence + " (shard " + shard + ")");
                 }
             } catch (NotServedException e) {
-                // Members of 0.4.0 name the call that they do not know. A shard that only they hold does not wait.
+                // Members of release 0.4.0 reject this call as unknown. Erasure is not paused in a shard that only they
+                // hold, so skip that shard.
                 if (!ReleasedTexts.saysUnknownCall(e, "WaitingErasure.resume")) {
                     throw e;
                 }

@@ -25,10 +25,11 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies the ledgers of this server, and remembers whether each was found intact: by the last verification on request
- * or by the verification in the background, whichever ended last. A server with one ledger has only shard 0.
+ * Verifies this server's ledgers on request, and tracks whether each is known to be intact. That status comes from the
+ * last requested verification or the last background verification (scrub), whichever ended later. A server without
+ * shards has only shard 0.
  *
- * <p>Threading: any thread; one verification of a ledger at a time.
+ * <p>Threading: thread-safe. Verifications of the same ledger run one at a time.
  */
 final class IntegrityTracker {
     private final Node node;
@@ -37,44 +38,57 @@ final class IntegrityTracker {
     private final Map<Integer, Result> results = new ConcurrentSkipListMap<>();
 
     /**
-     * @param warnings where damage is reported
+     * Creates a tracker without results.
+     *
+     * @param warnings receives a warning while a requested verification has found corruption
      */
     IntegrityTracker(Node node, InstantSource clock, Warnings warnings) {
         this.node = node;
         this.clock = clock;
-        warnings.derive("damage", this::damage);
+        warnings.derive("damage", this::corruptionWarning);
     }
 
     /**
-     * The result of a verification on request.
+     * The result of a requested verification.
      *
-     * @param at when it ended
-     * @param damage the first damaged place, or null
+     * @param replica the database instance that was verified
+     * @param at when the verification ended
+     * @param damage the first corruption found; null if there was none
      */
     private record Result(WeakReference<BlockDb> replica, Instant at, VerifyReport.@Nullable Failure damage) {}
 
     /**
-     * The result of the last verification.
+     * The result of a ledger's last verification.
      *
-     * @param verified whether all blocks were verified, and no damage was found
-     * @param damaged whether damage was found
-     * @param micros when it ended, in microseconds since the Unix epoch
+     * @param verified whether all blocks were verified, and no corruption was found
+     * @param damaged whether corruption was found
+     * @param micros when the verification ended, in microseconds since the Unix epoch; 0 if there was none
      */
     record IntegrityStatus(boolean verified, boolean damaged, long micros) {
         static final IntegrityStatus NOTHING = new IntegrityStatus(false, false, 0);
 
-        /** Damage comes first, then what was not verified, then the oldest good result. */
+        /**
+         * Orders corrupt ledgers first, then unverified ones, and then intact ones by the time of their verification,
+         * oldest first.
+         */
         static final Comparator<IntegrityStatus> WORST_FIRST = Comparator.comparing(
-                        (IntegrityStatus known) -> !known.damaged)
+                        (IntegrityStatus status) -> !status.damaged)
                 .thenComparing(IntegrityStatus::verified)
                 .thenComparingLong(IntegrityStatus::micros);
 
-        /** Whether it is the good result of a round in the background. Members of all releases send these two times. */
+        /**
+         * Returns whether this is the successful result of a background verification, which checks less than a
+         * requested one. It is recognised by its end time, because members of all releases send both times.
+         */
         boolean isPartial(Scrub scrub) {
             return verified && micros == scrub.finishedAt();
         }
 
-        /** The same in words. A partial result names what it leaves out. */
+        /**
+         * Describes this status for the user.
+         *
+         * @param partial whether to name what a background verification does not check
+         */
         String text(boolean partial) {
             if (!verified && !damaged) {
                 return "not verified since the server started";
@@ -85,7 +99,8 @@ final class IntegrityTracker {
         }
 
         /**
-         * This result of a request, or a later one from the background. That checks less, so it cannot end an alarm.
+         * Returns this status of a requested verification, or that of the background verification if it ended later. A
+         * background verification checks less, so it never clears a finding of corruption.
          */
         IntegrityStatus orLater(Scrub scrub) {
             boolean intact = scrub.failures().isEmpty();
@@ -95,7 +110,10 @@ final class IntegrityTracker {
         }
     }
 
-    /** Verifies a ledger once no other thread does, and records the result if it is complete or bad. */
+    /**
+     * Verifies a ledger, after waiting for any other verification of it. Records the result if the verification was
+     * complete or found corruption.
+     */
     VerifyReport verify(BlockDb db, VerifyScope scope) throws IOException {
         int shard = shardOf(db);
         Lock lock = running.computeIfAbsent(shard, unused -> new ReentrantLock());
@@ -125,7 +143,10 @@ final class IntegrityTracker {
                         .shardOf(Objects.requireNonNull(db.engine().ledgerId()));
     }
 
-    /** The last result for a shard, or null. A result does not count once its replica has moved away. */
+    /**
+     * Returns the result of a shard's last requested verification. Returns null if there is none, or if the verified
+     * replica has since left this member.
+     */
     private @Nullable Result result(int shard) {
         Result last = results.get(shard);
         NodeShards shards = node.shards();
@@ -139,7 +160,7 @@ final class IntegrityTracker {
         }
     }
 
-    private String damage() {
+    private String corruptionWarning() {
         StringJoiner text =
                 new StringJoiner("; ", "", "; run 'blockdb-cli verify' for the whole report").setEmptyValue("");
         for (int shard : results.keySet()) {
@@ -152,13 +173,15 @@ final class IntegrityTracker {
         return text.toString();
     }
 
-    /** The result of the last verification of a shard, given the state of the one in the background. */
+    /**
+     * Returns a shard's integrity status, combining its last requested verification with its background verification.
+     */
     IntegrityStatus known(int shard, Scrub scrub) {
         Result last = result(shard);
-        IntegrityStatus asked = last == null
+        IntegrityStatus requested = last == null
                 ? IntegrityStatus.NOTHING
                 : new IntegrityStatus(
                         last.damage == null, last.damage != null, ChronoUnit.MICROS.between(Instant.EPOCH, last.at));
-        return asked.orLater(scrub);
+        return requested.orLater(scrub);
     }
 }

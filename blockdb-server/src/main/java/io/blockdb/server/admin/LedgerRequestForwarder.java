@@ -13,75 +13,87 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes a request for one ledger to a member that holds it. Members of every release understand this.
+ * Carries HTTP requests for one shard between cluster members. It sends a request to a member that has a replica of the
+ * shard, and passes requests from other members to the local HTTP server. Members of every release support this.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class LedgerRequestForwarder {
-    /** For verifying and erasing. */
+    /** The timeout for a forwarded request that may run for a long time, such as a verification or an erasure. */
     public static final Duration WORK_PATIENCE = Duration.ofDays(1);
 
-    /** A read that takes longer is made on another member. */
-    private static final Duration READ_PATIENCE = Duration.ofSeconds(8);
+    /** The timeout for a forwarded read, after which the read is retried on another member. */
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(8);
 
     private final @Nullable NodeShards shards;
     private final NodeShards.@Nullable ServiceLocator<Http> members;
-    private volatile @Nullable Http own;
+    private volatile @Nullable Http localServer;
 
-    /** What a member offers for each shard that it holds. */
+    /**
+     * The remote interface through which a member serves forwarded HTTP requests for each shard that it has a replica
+     * of.
+     */
     public interface Http {
         /**
-         * Answers a request in HTTP/1.0.
+         * Executes a request, given as the bytes of an HTTP/1.0 message, and returns the response or its first chunk.
          *
-         * @throws UnavailableException if another member should be asked
+         * @throws UnavailableException if the request should be sent to another member
          */
         Reply exchange(byte[] request) throws IOException;
 
-        /** The next part of a response whose headers have given an id. Members of 0.2.0 and older give none. */
+        /**
+         * Returns the next chunk of the response whose headers contained {@code id}. Members of release 0.2.0 and older
+         * never split a response.
+         */
         Part more(String id) throws IOException;
 
-        /** Frees the parts of a response that will not be fetched. */
+        /** Discards the remaining chunks of a response, which the caller will not fetch. */
         void discard(String id) throws IOException;
     }
 
     /**
-     * Gets an answer from one member.
+     * A request that is executed against one member's {@link Http} service.
      *
-     * @param <R> the answer
+     * @param <R> the type of the result
      */
     public interface Question<R> {
-        /** Asks that member. */
+        /** Sends the request to a member that has a replica of the shard, and returns the result. */
         R ask(Http holder) throws IOException;
     }
 
-    /** Further bytes of a response. */
+    /** A chunk of a long response body. */
     public record Part(byte[] bytes, boolean last) {}
 
     /**
-     * A response.
+     * The HTTP response to a forwarded request.
      *
-     * @param status its status
+     * @param status the HTTP status
      * @param headers lines such as {@code ETag: "1"}
-     * @param body its body, or the first part of it
+     * @param body the body, or its first chunk
      */
     public record Reply(int status, List<String> headers, byte[] body) {}
 
     LedgerRequestForwarder(Node node) {
         this.shards = node.shards();
-        this.members = shards == null ? null : shards.offer(Http.class, READ_PATIENCE, shard -> new LocalHttp());
+        this.members = shards == null ? null : shards.offer(Http.class, READ_TIMEOUT, shard -> new LocalHttp());
     }
 
-    /** Sets what answers the other members. */
+    /** Sets the local HTTP server that executes the requests of other members. */
     public void answerWith(Http server) {
-        own = server;
+        localServer = server;
     }
 
-    /** Without shards, every member holds everything, and none will ask. */
+    /**
+     * Returns whether the database has shards. Without shards, every member has all data, so no request is forwarded.
+     */
     public boolean hasShards() {
         return shards != null;
     }
 
-    /** Answers the other members. It is a class of its own, so that a single server loads nothing of Raft. */
+    /**
+     * Passes other members' requests to the local HTTP server. It is a separate class, so that a standalone server
+     * loads no Raft classes.
+     */
     private final class LocalHttp implements Http {
         @Override
         public Reply exchange(byte[] request) throws IOException {
@@ -103,7 +115,7 @@ public final class LedgerRequestForwarder {
         }
 
         private Http server() throws NotServedException {
-            Http server = own;
+            Http server = localServer;
             if (server == null) {
                 throw new NotServedException("the member takes no requests now");
             }
@@ -111,21 +123,21 @@ public final class LedgerRequestForwarder {
         }
     }
 
-    /** Whether this member serves a shard itself. */
+    /** Returns whether this member serves a shard from its own replica. */
     public boolean isHere(int shard) throws IOException {
         return shards == null || shards.store().isHere(shard);
     }
 
     /**
-     * Has a holder of a shard answer a request.
+     * Sends a request asynchronously to a member that has a replica of the shard.
      *
-     * @param reads whether the request only reads, so that it may run twice
+     * @param readOnly whether the request only reads, so that it may be retried on another member
      */
-    public <R> CompletableFuture<R> ask(int shard, boolean reads, Question<R> question) throws IOException {
+    public <R> CompletableFuture<R> ask(int shard, boolean readOnly, Question<R> question) throws IOException {
         ShardService<Http> service = Objects.requireNonNull(members).service();
         return Objects.requireNonNull(shards)
                 .all()
-                .start(() -> reads
+                .start(() -> readOnly
                         ? service.call(shard, question::ask)
                         : service.within(WORK_PATIENCE).callOnce(shard, question::ask));
     }

@@ -13,17 +13,18 @@ import java.time.InstantSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that a face can ask of whole ledgers. A server has one, because its parts answer other members.
+ * The services that operate on whole ledgers, for all client interfaces. A server has only one instance, because the
+ * services also register to handle calls from other members.
  *
- * @param proofs receipts, checkpoints and keys
- * @param blocks the blocks themselves
- * @param activity the newest writes, and those of one batch
- * @param tiles the ledger tree as a tiled log
- * @param reports verification, lists and figures
- * @param maintenance erasures and backups
+ * @param proofs serves receipts, checkpoints and public keys
+ * @param blocks serves blocks and their headers
+ * @param activity lists recent writes, and the writes of one batch
+ * @param tiles serves the ledger's Merkle tree as a tiled log
+ * @param reports verifies ledgers, and reports on their status, erasures and indexes
+ * @param maintenance erases values, rotates keys and writes snapshot backups
  * @param backup the continuous backup
- * @param members the members of the cluster
- * @param holders the way to a ledger that this member does not hold
+ * @param members reports on and changes the cluster's membership
+ * @param holders forwards requests for shards of which this member has no replica
  */
 public record LedgerServices(
         ProofService proofs,
@@ -36,12 +37,12 @@ public record LedgerServices(
         MembershipService members,
         LedgerRequestForwarder holders) {
     /**
-     * The ledgers of a node.
+     * Creates the services for a node.
      *
-     * @param warnings where damage is reported
-     * @param backups the directory for backups; null if none are written
-     * @param backup the continuous backup, which the caller closes
-     * @param duties the background work that reports show
+     * @param warnings receives warnings about corruption
+     * @param backups the directory for snapshot backups; null if they are disabled
+     * @param backup the continuous backup, which the caller must close
+     * @param duties the background tasks that reports show
      */
     public static LedgerServices of(
             Node node,

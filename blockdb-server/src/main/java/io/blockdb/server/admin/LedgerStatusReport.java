@@ -12,21 +12,21 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The condition of all ledgers, each from one replica.
+ * The statistics and integrity status of all ledgers, each taken from one replica.
  *
- * @param stats the totals; null if there are none yet
- * @param verified whether all blocks were verified, and no damage was found
- * @param integrity the worst result of a verification, in words
- * @param shards each shard by itself; empty with one ledger
+ * @param stats the totals; null if this member's database is not open yet
+ * @param verified whether all blocks were verified, and no corruption was found
+ * @param integrity a description of the worst verification result among the ledgers
+ * @param shards the status of each shard; empty without shards
  */
 public record LedgerStatusReport(@Nullable Stats stats, boolean verified, String integrity, List<Shard> shards) {
     /**
-     * One shard.
+     * The status of one shard.
      *
-     * @param shard its number
-     * @param ledgerId the id of its ledger
-     * @param available whether a replica has answered
-     * @param figures that answer, or null
+     * @param shard the shard's number
+     * @param ledgerId the id of the shard's ledger
+     * @param available whether a replica has responded
+     * @param figures that replica's statistics; null if none has responded
      */
     public record Shard(
             int shard,
@@ -45,8 +45,8 @@ public record LedgerStatusReport(@Nullable Stats stats, boolean verified, String
             long totalSizeBytes,
             long pendingErasures,
             String integrity) {
-        static ShardStats of(Reporter.Condition answer) {
-            ReplicaStats all = answer.figures();
+        static ShardStats of(Reporter.Condition response) {
+            ReplicaStats all = response.figures();
             return new ShardStats(
                     all.nodeId(),
                     all.blocks(),
@@ -57,7 +57,7 @@ public record LedgerStatusReport(@Nullable Stats stats, boolean verified, String
                     all.disk().index(),
                     all.disk().total(),
                     all.pendingErasures(),
-                    answer.integrity().text(isPartial(answer)));
+                    response.integrity().text(isPartial(response)));
         }
     }
 
@@ -66,36 +66,41 @@ public record LedgerStatusReport(@Nullable Stats stats, boolean verified, String
         return new LedgerStatusReport(stats, integrity.verified(), integrity.text(partial), List.of());
     }
 
-    private static boolean isPartial(Reporter.Condition answer) {
-        return answer.integrity().isPartial(answer.figures().scrub());
+    private static boolean isPartial(Reporter.Condition response) {
+        return response.integrity().isPartial(response.figures().scrub());
     }
 
     /**
-     * @param first the figures of shard 0 on this member
-     * @param answers those of the shards that have answered, by their number
+     * Combines the responses of the shards into one report.
+     *
+     * @param first the statistics of shard 0 on this member; null if it is not open
+     * @param responses the response of each shard that has responded, keyed by shard number
      */
     static LedgerStatusReport of(
-            String member, @Nullable Stats first, ShardLayout layout, SortedMap<Integer, Reporter.Condition> answers) {
+            String member,
+            @Nullable Stats first,
+            ShardLayout layout,
+            SortedMap<Integer, Reporter.Condition> responses) {
         List<Shard> shards = new ArrayList<>();
         IntegrityTracker.IntegrityStatus worst = null;
         String where = "";
         for (int shard = 0; shard < layout.count(); shard++) {
-            Reporter.Condition answer = answers.get(shard);
+            Reporter.Condition response = responses.get(shard);
             shards.add(new Shard(
-                    shard, layout.ledger(shard), answer != null, answer == null ? null : ShardStats.of(answer)));
-            IntegrityTracker.IntegrityStatus known =
-                    answer == null ? IntegrityTracker.IntegrityStatus.NOTHING : answer.integrity();
-            if (worst == null || IntegrityTracker.IntegrityStatus.WORST_FIRST.compare(known, worst) < 0) {
-                worst = known;
-                where = answer == null
+                    shard, layout.ledger(shard), response != null, response == null ? null : ShardStats.of(response)));
+            IntegrityTracker.IntegrityStatus status =
+                    response == null ? IntegrityTracker.IntegrityStatus.NOTHING : response.integrity();
+            if (worst == null || IntegrityTracker.IntegrityStatus.WORST_FIRST.compare(status, worst) < 0) {
+                worst = status;
+                where = response == null
                         ? "shard " + shard + " does not answer"
-                        : answer.figures().name();
+                        : response.figures().name();
             }
         }
         List<ReplicaStats> all =
-                answers.values().stream().map(Reporter.Condition::figures).toList();
+                responses.values().stream().map(Reporter.Condition::figures).toList();
         boolean verified = Objects.requireNonNull(worst).verified();
-        String text = worst.text(answers.values().stream().anyMatch(LedgerStatusReport::isPartial));
+        String text = worst.text(responses.values().stream().anyMatch(LedgerStatusReport::isPartial));
         return new LedgerStatusReport(
                 first == null ? null : ReplicaStats.total(member, first, all),
                 verified,
@@ -103,7 +108,7 @@ public record LedgerStatusReport(@Nullable Stats stats, boolean verified, String
                 shards);
     }
 
-    /** A sentence for each shard that has not answered. */
+    /** Returns a warning for each shard that has not responded. */
     public List<String> warnings() {
         return shards.stream()
                 .filter(shard -> !shard.available)

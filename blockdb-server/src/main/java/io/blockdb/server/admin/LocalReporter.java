@@ -15,9 +15,9 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Reports on this member's replica of a shard.
+ * Implements {@link Reporter} for this member's own replica of a shard.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record LocalReporter(int shard, Node replica, IntegrityTracker integrity, NodeDuties work) implements Reporter {
     private static final long CATCH_UP_SECONDS = 5;
@@ -35,7 +35,10 @@ record LocalReporter(int shard, Node replica, IntegrityTracker integrity, NodeDu
         return new Reporter.DutyList(work.shardStatus(shard));
     }
 
-    /** The database, after it has caught up if it can. Reports also work without a majority. */
+    /**
+     * Returns the replica's database, after waiting briefly for it to catch up with the leader. A failure to catch up
+     * is ignored, so that reports also work without a quorum.
+     */
     private BlockDb current() throws IOException {
         if (!replica.leaderId().isEmpty()) {
             replica.awaitCurrent(Consistency.LINEARIZABLE, 0)

@@ -45,26 +45,29 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Erases values, changes keys and writes backups. Backups go to the one directory that the configuration names, so that
+ * Erases values, rotates signing keys and writes snapshot backups. Backups go only to the configured directory, so that
  * a caller cannot choose where the server writes.
  *
- * <p>Threading: any thread; one backup at a time.
+ * <p>Threading: thread-safe. Only one backup runs at a time.
  */
 public final class MaintenanceService {
-    /** How long an erasure waits for the members of the cluster. Clients give up later. */
+    /**
+     * The default timeout for which an erasure waits for the other members and the continuous backup. It is shorter
+     * than the clients' timeout.
+     */
     public static final Duration ERASE_PATIENCE = Duration.ofSeconds(10);
 
-    /** Excludes names that lead out of the directory, and hidden files. */
+    /** Matches a valid backup name. It excludes path traversal and hidden files. */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
 
     private final Node node;
     private final @Nullable Path backups;
-    private final @Nullable ClusterBackup ofShards;
+    private final @Nullable ClusterBackup clusterBackup;
     private final BackupTask continuous;
     private final ErasureResumption resumption;
     private final RemainingCopies remaining;
     private final CrossShardRenames renames;
-    private final AtomicBoolean running = new AtomicBoolean();
+    private final AtomicBoolean backupRunning = new AtomicBoolean();
 
     MaintenanceService(Node node, @Nullable Path backups, BackupTask continuous, ProofService proofs) {
         NodeShards shards = node.shards();
@@ -74,15 +77,18 @@ public final class MaintenanceService {
         this.resumption = new ErasureResumption(node);
         this.remaining = new RemainingCopies(node, continuous);
         this.renames = new CrossShardRenames(proofs);
-        this.ofShards = shards == null ? null : new ClusterBackup(shards);
+        this.clusterBackup = shards == null ? null : new ClusterBackup(shards);
     }
 
-    /** The maintenance of a ledger, with the rights of a caller. A backup has all ledgers. */
+    /**
+     * Returns the maintenance operations on a ledger, restricted to the caller's permissions. A backup always covers
+     * all ledgers.
+     */
     public Maintenance of(LedgerTarget target) {
         return new Guarded(target);
     }
 
-    /** The directory of the backup with a name. */
+    /** Validates a snapshot backup's name, and returns its directory. Throws if snapshot backups are disabled. */
     public Path directory(String name) {
         if (!NAME.matcher(name).matches()) {
             throw new IllegalArgumentException("name must be 1 to 100 letters, digits, dots, dashes and underscores,"
@@ -105,13 +111,13 @@ public final class MaintenanceService {
 
         @Override
         public ErasedValue erase(
-                TableName table, byte[] key, long sequence, String reason, String author, @Nullable Duration patience)
+                TableName table, byte[] key, long sequence, String reason, String author, @Nullable Duration timeout)
                 throws IOException {
             Node ledger = node.ledger(target.shard());
             CopyList before = continuous.copies().refresh();
             Commit commit = ledger.erase(table, key, sequence, reason, confirmed(author));
             ErasureCopies copies = withWarnings(ledger.database().copiesOf(sequence), table, key, sequence);
-            return awaitOthers(commit, copies, before, patience);
+            return awaitOthers(commit, copies, before, timeout);
         }
 
         @Override
@@ -121,7 +127,7 @@ public final class MaintenanceService {
                 RevisionScope scope,
                 String reason,
                 String author,
-                @Nullable Duration patience)
+                @Nullable Duration timeout)
                 throws IOException {
             CopyList before = continuous.copies().refresh();
             ErasedRevisions done =
@@ -133,19 +139,20 @@ public final class MaintenanceService {
             }
             ErasureCopies copies = withWarnings(done.copies(), table, key, 0);
             return new ErasedRecord(
-                    done.erased(), done.remaining(), awaitOthers(last, copies, before, patience), copies.warnings());
+                    done.erased(), done.remaining(), awaitOthers(last, copies, before, timeout), copies.warnings());
         }
 
         /**
-         * Adds the warnings that one ledger cannot give. Those about continuous backups replace the engine's own.
+         * Adds warnings about copies of an erased value that a single ledger cannot detect, such as those in other
+         * shards or on other members. The server's warnings about continuous backups replace the engine's.
          *
-         * @param from no erased value has a lower sequence
+         * @param from a lower bound on the sequence numbers of the erased values
          */
         private ErasureCopies withWarnings(ErasureCopies copies, TableName table, byte[] key, long from)
                 throws IOException {
             Node ledger = node.ledger(target.shard());
             List<String> warnings = new ArrayList<>();
-            if (ofShards != null) {
+            if (clusterBackup != null) {
                 warnings.addAll(renames.warnings(target, ledger.database(), table, key));
             }
             warnings.addAll(copies.warnings());
@@ -157,24 +164,27 @@ public final class MaintenanceService {
             return new ErasureCopies(copies.quarantined(), copies.backups(), warnings);
         }
 
-        /** The author as the ledger records it, once the caller is confirmed to be an admin. */
+        /** Confirms that the caller is an admin, and returns the author string to record in the ledger. */
         private String confirmed(String author) throws IOException {
             return Author.parse(author).through(target.guard().confirmAdmin()).toString();
         }
 
-        /** Waits for the other members and for the continuous backup. The patience covers both. */
+        /**
+         * Waits until the other members and the continuous backup have erased the value, and returns their status. One
+         * timeout covers both waits.
+         */
         private ErasedValue awaitOthers(
-                Commit commit, ErasureCopies copies, CopyList before, @Nullable Duration patience) throws IOException {
-            Duration longest = Objects.requireNonNullElse(patience, ERASE_PATIENCE);
+                Commit commit, ErasureCopies copies, CopyList before, @Nullable Duration timeout) throws IOException {
+            Duration effectiveTimeout = Objects.requireNonNullElse(timeout, ERASE_PATIENCE);
             Node ledger = node.ledger(target.shard());
-            // Copies of the value may have been erased after it.
+            // Also wait for later erasures, which may have removed copies of the value.
             long last = Math.max(
                     commit.sequence() + commit.entries() - 1,
                     ledger.database().engine().newestErasure());
             long begin = System.nanoTime();
             MemberCopies.Named named = continuous.copies().complete(before, copies.backups());
-            List<ErasedValue.Member> members = ledger.awaitErased(commit, longest);
-            continuous.awaitErased(target.shard(), last, longest.minusNanos(System.nanoTime() - begin));
+            List<ErasedValue.Member> members = ledger.awaitErased(commit, effectiveTimeout);
+            continuous.awaitErased(target.shard(), last, effectiveTimeout.minusNanos(System.nanoTime() - begin));
             return new ErasedValue(
                     commit,
                     new ErasureCopies(copies.quarantined(), named.backups(), copies.warnings()),
@@ -203,30 +213,33 @@ public final class MaintenanceService {
             return node.ledger(target.shard()).reportStolenKey(keyId, kept, confirmed(""));
         }
 
-        /** One ledger needs no majority for a backup, but a leader confirms the right. */
+        /**
+         * Writes a snapshot backup. Without shards, this works without a quorum, but if there is a leader, the caller's
+         * admin role is confirmed with it.
+         */
         @Override
-        public BackupReport backup(Path name, BackupOptions how, CopyProgress progress) throws IOException {
+        public BackupReport backup(Path name, BackupOptions options, CopyProgress progress) throws IOException {
             target.guard().now().requireAdmin();
             if (!node.leaderId().isEmpty()) {
                 String unused = target.guard().confirmAdmin();
             }
             Path directory = directory(name.toString());
             target.guard().logRead("backup", null, KeyRange.all());
-            if (!running.compareAndSet(false, true)) {
+            if (!backupRunning.compareAndSet(false, true)) {
                 throw new RunningException("backup");
             }
             try {
                 Files.createDirectories(directory.getParent());
-                return ofShards != null
-                        ? ofShards.write(directory)
+                return clusterBackup != null
+                        ? clusterBackup.write(directory)
                         : node.database()
                                 .backup(
                                         directory,
-                                        new BackupOptions(how.withKeys(), how.link(), node.watermark()),
+                                        new BackupOptions(options.withKeys(), options.link(), node.watermark()),
                                         progress);
             } finally {
-                running.set(false);
-                continuous.copies().announce(); // An unfinished copy of shards has values too.
+                backupRunning.set(false);
+                continuous.copies().announce(); // An unfinished backup of shards also contains values.
             }
         }
     }

@@ -14,34 +14,34 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Reports on the members of the cluster, and changes them.
+ * Reports the cluster's health and shard placement, and adds and removes members.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class MembershipService {
     private final Node node;
 
     /**
-     * A step that the balancer will take.
+     * One planned step of shard rebalancing.
      *
-     * @param action what it does, in lower case
-     * @param shard to which shard
-     * @param member on which member
-     * @param reason why
-     * @param waitsFor what must happen first, or an empty string
+     * @param action the kind of step, in lower case
+     * @param shard the affected shard
+     * @param member the affected member
+     * @param reason why the step is needed
+     * @param waitsFor what must happen first; empty if nothing
      */
     public record Step(String action, int shard, String member, String reason, String waitsFor) {}
 
     /**
-     * The health of the cluster as this member sees it.
+     * The health of the cluster, as this member sees it.
      *
-     * @param success whether it serves
+     * @param success whether this member is ready and the cluster is available
      * @param status {@code healthy}, {@code degraded} or {@code unhealthy}
      * @param members the number of members
-     * @param leader the name of the leader, or an empty string
-     * @param cause all problems in words
-     * @param lossesSurvived how many more members may be lost
-     * @param problems each problem by itself
+     * @param leader the leader's node id; empty if there is none
+     * @param cause a description of all problems
+     * @param lossesSurvived how many more members can fail without any shard losing its quorum
+     * @param problems the individual problems
      */
     public record Health(
             boolean success,
@@ -56,15 +56,15 @@ public final class MembershipService {
         this.node = node;
     }
 
-    /** Where each shard is; empty with one ledger. */
+    /** Returns the status and replica placement of each shard; empty without shards. */
     public List<ShardStatus> shards() {
         NodeShards shards = node.shards();
         return shards == null ? List.of() : ShardStatus.ask(shards);
     }
 
-    /** What is left to do until the shards are spread evenly. */
+    /** Returns the rebalancing steps that remain until the shards are spread evenly over the members. */
     public List<Step> plan() throws IOException {
-        BlockDb unused = node.database(); // A server that does not serve yet must not say that nothing is left.
+        BlockDb unused = node.database(); // Throws before the server is ready, when an empty plan would be misleading.
         NodeShards shards = node.shards();
         List<RebalanceMove> moves = shards == null
                 ? List.of()
@@ -79,10 +79,10 @@ public final class MembershipService {
                 .toList();
     }
 
-    /** Asks the members how they are. */
+    /** Queries the other members, and returns the cluster's health. */
     public Health health() {
         ClusterStatus cluster = node.cluster();
-        // With one ledger, the members have just been asked.
+        // Without shards, node.cluster() has just queried the members, so they need not be queried again.
         ClusterHealth health = node.clusterHealth(node.shards() != null);
         NodeStatus own = node.status();
         if (!own.ready() && cluster.members().size() > 1) {
@@ -103,13 +103,19 @@ public final class MembershipService {
                 health.problems());
     }
 
-    /** As {@link Node#addMember}. */
+    /**
+     * Confirms that the caller is an admin, and adds a running server to the cluster. Returns once the change is
+     * committed.
+     */
     public void add(AccessGuard guard, String nodeId, String raftAddress) throws IOException {
         String unused = guard.confirmAdmin();
         node.addMember(nodeId, raftAddress);
     }
 
-    /** As {@link Node#removeMember}. */
+    /**
+     * Confirms that the caller is an admin, and removes a member from the cluster. Returns once the change is
+     * committed.
+     */
     public void remove(AccessGuard guard, String nodeId) throws IOException {
         String unused = guard.confirmAdmin();
         node.removeMember(nodeId);

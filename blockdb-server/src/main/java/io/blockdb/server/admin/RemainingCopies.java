@@ -23,21 +23,22 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Warns of the copies of an erased value that only a server knows: in the quarantine of other members, on former
- * members, and in former continuous backups.
+ * Produces warnings about copies of an erased value that the storage engine cannot detect: in other members' quarantine
+ * directories, on former members, and in former continuous backups.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class RemainingCopies {
     /**
-     * A question has this, the shard, a space, and the time of the value's block. The answer has this, and a line for
-     * each copy, which begins with its kind. An older release fails to read the question.
+     * The prefix of both messages between members. In a request, it is followed by the shard, a space, and the
+     * timestamp of the value's block. In a response, it is followed by one line per copy, which begins with the kind of
+     * copy. Older releases fail to parse the request.
      */
     private static final String TOPIC = "remaining-copies?";
 
     private static final String QUARANTINE = "quarantine ";
     private static final String BACKUP = "backup ";
-    private static final long ANSWER_SECONDS = 3;
+    private static final long RESPONSE_TIMEOUT_SECONDS = 3;
 
     private final Node node;
     private final BackupTask continuous;
@@ -45,11 +46,12 @@ final class RemainingCopies {
     RemainingCopies(Node node, BackupTask continuous) {
         this.node = node;
         this.continuous = continuous;
-        node.answerAbout(TOPIC, question -> Task.later(ForkJoinPool.commonPool(), () -> answer(question)));
+        node.answerAbout(TOPIC, request -> Task.later(ForkJoinPool.commonPool(), () -> respond(request)));
     }
 
     /**
-     * The erasure's report names the members that do not answer, so this does not.
+     * Returns a warning for each location that may still hold an erased value. Members that do not respond are omitted,
+     * because the erasure's report already names them.
      *
      * @param written the block of the oldest erased value
      */
@@ -59,8 +61,8 @@ final class RemainingCopies {
         for (String url : continuous.formerLocations(written.timestamp())) {
             membersByUrl.computeIfAbsent(url, any -> new TreeSet<>()).add(node.nodeId());
         }
-        askMembers(shard, written).forEach((member, answer) -> {
-            List<String> lines = answer.join();
+        queryMembers(shard, written).forEach((member, response) -> {
+            List<String> lines = response.join();
             List<String> files = after(QUARANTINE, lines);
             if (!files.isEmpty()) {
                 warnings.add("member '" + member + "' may have the value in " + files.get(0)
@@ -87,7 +89,10 @@ final class RemainingCopies {
                 .toList();
     }
 
-    /** The ledger retires the key of a member that leaves. One that left before the value was written never had it. */
+    /**
+     * Returns the former members that may have a copy of a value. They are found through their retired signing keys,
+     * because a member's key is retired when it leaves. A member that left before the value was written never had it.
+     */
     private Set<String> formerMembers(int shard, BlockRef written) throws IOException {
         List<LedgerKey> keys = node.ledger(shard).database().keys();
         Set<String> former = new TreeSet<>();
@@ -97,25 +102,25 @@ final class RemainingCopies {
         return former;
     }
 
-    private Map<String, CompletableFuture<List<String>>> askMembers(int shard, BlockRef written) {
-        byte[] question = (TOPIC + shard + " " + written.timestamp()).getBytes(UTF_8);
-        Map<String, CompletableFuture<List<String>>> answers = new TreeMap<>();
+    private Map<String, CompletableFuture<List<String>>> queryMembers(int shard, BlockRef written) {
+        byte[] request = (TOPIC + shard + " " + written.timestamp()).getBytes(UTF_8);
+        Map<String, CompletableFuture<List<String>>> responses = new TreeMap<>();
         for (ClusterStatus.Member member : node.cluster().members()) {
             if (!member.id().equals(node.nodeId()) && !member.state().equals("Unreachable")) {
-                answers.put(
+                responses.put(
                         member.id(),
-                        node.ask(member.id(), question)
-                                .handle((answer, failure) -> answer == null ? "" : new String(answer, UTF_8))
-                                .completeOnTimeout("", ANSWER_SECONDS, TimeUnit.SECONDS)
+                        node.ask(member.id(), request)
+                                .handle((response, failure) -> response == null ? "" : new String(response, UTF_8))
+                                .completeOnTimeout("", RESPONSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                                 .thenApply(text ->
                                         text.startsWith(TOPIC) ? text.lines().toList() : List.of()));
             }
         }
-        return answers;
+        return responses;
     }
 
-    private byte[] answer(byte[] question) throws IOException {
-        String[] words = new String(question, UTF_8).substring(TOPIC.length()).split(" ", -1);
+    private byte[] respond(byte[] request) throws IOException {
+        String[] words = new String(request, UTF_8).substring(TOPIC.length()).split(" ", -1);
         List<String> lines = new ArrayList<>(List.of(TOPIC));
         quarantined(Integer.parseInt(words[0])).forEach(file -> lines.add(QUARANTINE + file));
         continuous.formerLocations(Long.parseLong(words[1])).forEach(url -> lines.add(BACKUP + url));
@@ -126,7 +131,8 @@ final class RemainingCopies {
         try {
             return node.ledger(shard).database().copiesOf(0).quarantined();
         } catch (UnavailableException notHeld) {
-            // An abandoned history moves into the quarantine of shard 0, with all shards that the member had then.
+            // An abandoned history is moved to shard 0's quarantine, together with all shards that the member had at
+            // that time.
             return node.database().copiesOf(0).quarantined();
         }
     }

@@ -38,17 +38,17 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies ledgers and reports on them. A report on all shards reads each from one replica: this member's if it has
- * one.
+ * Verifies ledgers, and reports on their statistics, background tasks, erasures and indexes. A report on all shards
+ * reads each from one replica, preferring this member's own.
  *
- * <p>Threading: any thread; one verification of the same ledgers at a time.
+ * <p>Threading: thread-safe. A verification is rejected while another one of the same ledgers is running.
  */
 public final class ReportService {
-    private static final Duration CONDITION_PATIENCE = Duration.ofSeconds(2);
-    private static final Duration LIST_PATIENCE = Duration.ofSeconds(30);
-    private static final Duration VERIFY_PATIENCE = Duration.ofDays(1);
+    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration LIST_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration VERIFY_TIMEOUT = Duration.ofDays(1);
 
-    /** In place of a shard. */
+    /** The pseudo shard number for a verification of all shards. */
     private static final int ALL = -1;
 
     private final Node node;
@@ -59,38 +59,49 @@ public final class ReportService {
     private final NodeShards.@Nullable ServiceLocator<Reporter> anywhere;
     private final Set<Integer> verifying = ConcurrentHashMap.newKeySet();
 
-    /** The last question about each shard on another member. Requests share it, so a silent shard holds one thread. */
-    private final Map<Integer, CompletableFuture<Reporter.Condition>> questions = new ConcurrentHashMap<>();
+    /**
+     * The latest status query to another member, for each shard. Concurrent requests share a pending query, so an
+     * unresponsive shard occupies only one thread.
+     */
+    private final Map<Integer, CompletableFuture<Reporter.Condition>> statusQueries = new ConcurrentHashMap<>();
 
-    /** The same for their duties. */
-    private final Map<Integer, CompletableFuture<Reporter.DutyList>> dutyQuestions = new ConcurrentHashMap<>();
+    /**
+     * The latest query about background tasks to another member, for each shard. Concurrent requests share a pending
+     * query.
+     */
+    private final Map<Integer, CompletableFuture<Reporter.DutyList>> dutyQueries = new ConcurrentHashMap<>();
 
     /**
      * The result of a verification.
      *
-     * @param total all of it
-     * @param shards its parts; empty if it is about one ledger
+     * @param total the combined report
+     * @param shards the report of each shard; empty if only one ledger was verified
      */
     public record VerificationResult(VerifyReport total, List<ShardReport> shards) {}
 
     /**
-     * The background work of this server, and of one replica of each shard that it does not hold.
+     * The status of the background tasks (duties) of this server, and of one replica of each shard that it does not
+     * hold.
      *
-     * @param warnings a sentence for each shard that has reported its figures but not its duties
+     * @param warnings a sentence for each shard that has reported its statistics, but not its background tasks
      */
     public record DutyReport(List<NodeDuties.Located> duties, List<String> warnings) {}
 
     /**
-     * Where a list of erasures continues.
+     * The position at which a paginated list of erasures continues.
      *
-     * @param from the lowest erased sequence
+     * @param from the lowest sequence number of an erased entry to list
      */
     public record ErasurePosition(int shard, long from) {}
 
-    /** Takes erasures. */
+    /** A callback that receives the erasures of a page. */
     @FunctionalInterface
     public interface ErasureVisitor {
-        /** @param shard its shard; null if the list is about one ledger */
+        /**
+         * Receives one erasure.
+         *
+         * @param shard the erasure's shard; null if the list covers only one ledger
+         */
         void take(@Nullable Integer shard, Erasure erasure) throws IOException;
     }
 
@@ -100,7 +111,7 @@ public final class ReportService {
         this.backup = backup;
         this.integrity = integrity;
         this.shards = node.shards();
-        this.anywhere = shards == null ? null : shards.offer(Reporter.class, LIST_PATIENCE, this::local);
+        this.anywhere = shards == null ? null : shards.offer(Reporter.class, LIST_TIMEOUT, this::local);
     }
 
     private Reporter local(int shard) {
@@ -112,11 +123,12 @@ public final class ReportService {
     }
 
     /**
-     * Asks all shards at once, and leaves out those that do not answer in time.
+     * Queries all shards in parallel for their statistics and integrity status. A shard that does not respond in time
+     * is reported as unavailable.
      *
-     * @param first this member's figures of the first ledger; null if it has none yet
+     * @param first this member's statistics of shard 0; null if it is not open yet
      */
-    public LedgerStatusReport survey(@Nullable Stats first, Duration patience) {
+    public LedgerStatusReport survey(@Nullable Stats first, Duration timeout) {
         if (shards == null) {
             return LedgerStatusReport.of(first, integrity.known(0, first == null ? Scrub.NONE : first.scrub()));
         }
@@ -125,14 +137,20 @@ public final class ReportService {
             List<Integer> every =
                     IntStream.range(0, all.layout().count()).boxed().toList();
             return LedgerStatusReport.of(
-                    node.nodeId(), first, all.layout(), ask(all, every, Reporter::condition, questions, patience));
+                    node.nodeId(),
+                    first,
+                    all.layout(),
+                    queryShards(all, every, Reporter::condition, statusQueries, timeout));
         } catch (IOException notServing) {
             return LedgerStatusReport.of(first, IntegrityTracker.IntegrityStatus.NOTHING);
         }
     }
 
-    /** Asks the shards that have answered a survey. A member of an older release knows no duties. */
-    public DutyReport duties(LedgerStatusReport survey, Duration patience) {
+    /**
+     * Collects the status of the background tasks from the shards that have responded to {@code survey}. Members of
+     * older releases do not report background tasks, which gives a warning.
+     */
+    public DutyReport duties(LedgerStatusReport survey, Duration timeout) {
         List<Integer> available = survey.shards().stream()
                 .filter(LedgerStatusReport.Shard::available)
                 .map(LedgerStatusReport.Shard::shard)
@@ -141,14 +159,14 @@ public final class ReportService {
             return new DutyReport(duties.status(), List.of());
         }
         try {
-            SortedMap<Integer, Reporter.DutyList> answers =
-                    ask(shards.all(), available, Reporter::duties, dutyQuestions, patience);
+            SortedMap<Integer, Reporter.DutyList> responses =
+                    queryShards(shards.all(), available, Reporter::duties, dutyQueries, timeout);
             List<NodeDuties.Located> all = new ArrayList<>(duties.serverStatus());
-            answers.values().forEach(answer -> all.addAll(answer.all()));
+            responses.values().forEach(response -> all.addAll(response.all()));
             return new DutyReport(
                     all,
                     available.stream()
-                            .filter(shard -> !answers.containsKey(shard))
+                            .filter(shard -> !responses.containsKey(shard))
                             .map(shard -> "shard " + shard
                                     + " does not report its background tasks; ask a member that holds it")
                             .toList());
@@ -157,48 +175,56 @@ public final class ReportService {
         }
     }
 
-    /** @param open the questions of this kind that requests share */
-    private <R> SortedMap<Integer, R> ask(
+    /**
+     * Runs a call on each of the given shards, locally if possible, and returns the results that arrive in time, keyed
+     * by shard.
+     *
+     * @param pending the remote queries of this kind, which concurrent requests share
+     */
+    private <R> SortedMap<Integer, R> queryShards(
             Shards all,
             List<Integer> which,
             ShardService.Call<Reporter, R> call,
-            Map<Integer, CompletableFuture<R>> open,
-            Duration patience)
+            Map<Integer, CompletableFuture<R>> pending,
+            Duration timeout)
             throws IOException {
-        SortedMap<Integer, R> answers = new TreeMap<>();
-        Map<Integer, CompletableFuture<R>> asked = new HashMap<>();
+        SortedMap<Integer, R> responses = new TreeMap<>();
+        Map<Integer, CompletableFuture<R>> remoteQueries = new HashMap<>();
         for (int shard : which) {
             try {
-                answers.put(shard, call.on(local(shard)));
+                responses.put(shard, call.on(local(shard)));
             } catch (IOException | IllegalStateException notHere) {
-                ShardService<Reporter> service = anywhere().within(CONDITION_PATIENCE);
-                CompletableFuture<R> question = open.compute(
+                ShardService<Reporter> service = anywhere().within(STATUS_TIMEOUT);
+                CompletableFuture<R> query = pending.compute(
                         shard,
                         (unused, last) ->
                                 last == null || last.isDone() ? all.start(() -> service.call(shard, call)) : last);
-                asked.put(shard, question.copy().orTimeout(patience.toMillis(), TimeUnit.MILLISECONDS));
+                remoteQueries.put(shard, query.copy().orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS));
             }
         }
-        asked.forEach((shard, question) -> {
-            if (question.handle((answer, failure) -> failure == null).join()) {
-                answers.put(shard, question.join());
+        remoteQueries.forEach((shard, query) -> {
+            if (query.handle((response, failure) -> failure == null).join()) {
+                responses.put(shard, query.join());
             }
         });
-        return answers;
+        return responses;
     }
 
     /**
-     * A checkpoint to compare a ledger with.
+     * Parses a checkpoint with which a verification compares the ledger.
      *
-     * @param source its name in reports
-     * @param keys the verifier keys that must have signed it
-     * @throws IllegalArgumentException if the note or a key cannot be read
+     * @param source the checkpoint's name in reports
+     * @param keys the public keys that must have signed the checkpoint
+     * @throws IllegalArgumentException if the note or a key is malformed
      */
     public static RootClaim claim(String source, String note, List<String> keys) {
         return new Reporter.Claim(source, note, keys).parsed();
     }
 
-    /** Verifies one ledger after the other, so that it takes no more memory than one ledger does. */
+    /**
+     * Verifies one ledger or all shards. Shards are verified sequentially, so that the memory needed is only that of
+     * one ledger.
+     */
     public VerificationResult verify(LedgerTarget target, VerifyScope scope) throws IOException {
         target.guard().now().requireAudit();
         NodeShards all = target.all() ? shards : null;
@@ -229,19 +255,20 @@ public final class ReportService {
     }
 
     private ShardReport verify(int shard, Reporter.Scope scope) throws IOException {
-        // Calls avoid a replica that has failed, but a good one elsewhere must not hide its damage.
+        // Verify a failed local replica directly. Normal routing would avoid it, and a healthy replica elsewhere would
+        // hide its corruption.
         NodeStatus own = node.ledger(shard).status();
         return own.readable() && !own.ready()
                 ? local(shard).verify(scope)
-                : anywhere().within(VERIFY_PATIENCE).call(shard, reporter -> reporter.verify(scope));
+                : anywhere().within(VERIFY_TIMEOUT).call(shard, reporter -> reporter.verify(scope));
     }
 
     /**
-     * Visits a page of the erasures, one shard after the other. An erasure is also pending while the continuous backup
-     * may have its value.
+     * Visits one page of erasures, in shard order. An erasure also counts as pending while the continuous backup may
+     * still contain its value.
      *
-     * @param start where the page begins; null for the first one
-     * @return where the next page begins; null after the last one
+     * @param start where the page begins; null for the first page
+     * @return where the next page begins; null after the last page
      */
     public @Nullable ErasurePosition erasures(
             LedgerTarget target,
@@ -251,7 +278,7 @@ public final class ReportService {
             ErasureVisitor visitor)
             throws IOException {
         if (start == null && backup.isOn()) {
-            backup.refresh(CONDITION_PATIENCE);
+            backup.refresh(STATUS_TIMEOUT);
         }
         NodeShards all = target.all() ? shards : null;
         int lastShard = all == null ? target.shard() : all.count() - 1;
@@ -259,12 +286,13 @@ public final class ReportService {
         if (next.shard() < target.shard() || next.shard() > lastShard) {
             throw new IllegalArgumentException("the cursor belongs to another list: start again without a cursor");
         }
-        int left = limit;
-        // Only the end of a shard lets a page go on, so a page that is large in bytes ends early.
+        int remaining = limit;
+        // Continue only when a shard is exhausted. If a shard cuts its page short because of its size in bytes, this
+        // page ends too.
         do {
             int shard = next.shard();
             long from = next.from();
-            int count = left;
+            int count = remaining;
             long pendingFrom = backup.pendingFrom(shard);
             ErasurePage page = all == null
                     ? node.ledger(shard).database().erasurePage(pendingOnly, pendingFrom, from, count)
@@ -273,18 +301,20 @@ public final class ReportService {
             for (Erasure erasure : page.erasures()) {
                 visitor.take(all == null ? null : shard, erasure);
             }
-            left -= page.erasures().size();
+            remaining -= page.erasures().size();
             if (page.next() >= 0) {
                 next = new ErasurePosition(shard, page.next());
             } else {
                 next = shard == lastShard ? null : new ErasurePosition(shard + 1, 0);
             }
-        } while (next != null && next.from() == 0 && left > 0);
+        } while (next != null && next.from() == 0 && remaining > 0);
         target.guard().now().requireAudit();
         return next;
     }
 
-    /** The indexes that the caller may see. */
+    /**
+     * Returns the secondary indexes that the caller may see, with their statistics summed over the requested shards.
+     */
     public List<IndexInfo> indexes(LedgerTarget target) throws IOException {
         List<IndexInfo> all;
         if (shards == null || !target.all()) {
@@ -301,7 +331,10 @@ public final class ReportService {
                 .toList();
     }
 
-    /** A shard that does not have the index yet has indexed none of its entries. */
+    /**
+     * Sums an index's progress and size over all shards. A shard that does not have the index yet counts all its
+     * entries as not indexed.
+     */
     private static IndexInfo total(IndexInfo index, List<Reporter.Indexes> found) {
         long indexed = 0;
         long entries = 0;

@@ -17,35 +17,47 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a member reports of its replica of a shard. The member that asks has checked the rights. */
+/**
+ * The remote interface through which a member reports on its replica of a shard. It checks no permissions, because the
+ * calling member has already done so.
+ */
 interface Reporter {
     Condition condition() throws IOException;
 
     ShardReport verify(Scope scope) throws IOException;
 
-    /** The next erasures, ordered by the sequence of the erased entry. Members of 0.3.0 know only this form. */
+    /**
+     * Returns a page of the erasures whose erased entry has a sequence number above {@code afterSequence}, in that
+     * order. Members of release 0.3.0 support only this call, and not {@link #erasurePage}.
+     */
     Erasures erasures(boolean pendingOnly, long afterSequence) throws IOException;
 
-    /** As {@code BlockDb.erasurePage}. */
+    /**
+     * Returns a page of erasures, ordered by the sequence number of the erased entry.
+     *
+     * @param pendingFrom erasures whose own sequence number is at least this count as pending, even if their value is
+     *     already overwritten
+     * @param from the lowest sequence number of an erased entry to list
+     */
     ErasurePage erasurePage(boolean pendingOnly, long pendingFrom, long from, int countMax) throws IOException;
 
     Indexes indexes() throws IOException;
 
     DutyList duties() throws IOException;
 
-    /** The background work for a replica. */
+    /** The status of a replica's background tasks (duties). */
     record DutyList(List<NodeDuties.Located> all) {}
 
     /** The statistics of a replica, and whether it was found intact. */
     record Condition(ReplicaStats figures, IntegrityTracker.IntegrityStatus integrity) {}
 
-    /** Some erasures, and whether more follow. */
+    /** A page of erasures, and whether more pages follow. */
     record Erasures(List<Erasure> page, boolean more) {}
 
-    /** The indexes of a ledger, and the number of its entries. */
+    /** The secondary indexes of a ledger, and the number of entries in that ledger. */
     record Indexes(List<IndexInfo> declared, long entries) {}
 
-    /** A {@link RootClaim} as text. */
+    /** A {@link RootClaim} with its checkpoint and keys as strings, so that it can be sent to another member. */
     record Claim(String source, String note, List<String> keys) {
         static Claim of(RootClaim claim) {
             return new Claim(
@@ -67,7 +79,7 @@ interface Reporter {
         }
     }
 
-    /** A {@link VerifyScope} that begins at block 0. */
+    /** A {@link VerifyScope} in a form that can be sent to another member. It always begins at block 0. */
     record Scope(boolean quick, @Nullable TableName table, byte @Nullable [] key, List<Claim> claims) {
         static Scope of(VerifyScope scope) {
             return new Scope(

@@ -2,11 +2,15 @@ package io.blockdb.server.admin;
 
 import io.blockdb.service.ErrorCode;
 
-/** The same work is running already, and only one may run at a time. */
+/** Thrown when a backup or verification is requested while another one is running. */
 public final class RunningException extends RuntimeException implements ErrorCode.Source {
     private static final long serialVersionUID = 1L;
 
-    /** @param work such as {@code backup} */
+    /**
+     * Creates the exception.
+     *
+     * @param work the name of the operation, such as {@code backup}
+     */
     RunningException(String work) {
         super("another " + work + " is running", null, false, false);
     }

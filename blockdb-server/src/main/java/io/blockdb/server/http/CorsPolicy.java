@@ -42,7 +42,7 @@ final class CorsPolicy {
      * Returns whether the settings allow the page's origin, by name or by wildcard.
      */
     boolean announce(Context ctx) {
-        ctx.addHeader("Vary", "Origin"); // also without an Origin header: caches may serve that response to others
+        ctx.addHeader("Vary", "Origin"); // Set even without an Origin header, because caches may reuse the response.
         String origin = ctx.header("Origin");
         if (origin == null || !settings.get(ServerSettings.ENABLE_CORS)) {
             return false;
@@ -105,8 +105,8 @@ final class CorsPolicy {
     }
 
     /**
-     * Returns whether the sender of a request may use a password stored in the browser. Only pages of other origins
-     * that the settings do not list may not.
+     * Returns whether a request may use a password stored in the browser. It may, unless it comes from a page of
+     * another origin that the settings do not list.
      */
     boolean mayUsePassword(Context ctx) {
         return foreignPage(ctx) == null || isListedOrigin(ctx.header("Origin"));

@@ -55,7 +55,7 @@ final class FastPathContext implements Context {
         this.method = method;
         this.request = request;
         this.response = response;
-        headers.put(HttpHeader.CONTENT_TYPE, "text/plain"); // as in Javalin
+        headers.put(HttpHeader.CONTENT_TYPE, "text/plain"); // Javalin's default content type
     }
 
     /**

@@ -32,9 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FeedConnectionLimiter {
     private static final String PERMIT_ATTRIBUTE = "io.blockdb.feed-place";
-    /**
-     * The maximum number of connections, divided by this number, is reserved for requests other than change streams.
-     */
+    /** One in this many connections is reserved for requests other than change streams. */
     private static final int RESERVED_DIVISOR = 10;
 
     private static final int RETRY_AFTER_SECONDS = 5;

@@ -133,9 +133,10 @@ public final class HttpRouter {
             ctx.header("Access-Control-Expose-Headers", CORS_EXPOSED);
         }
         if (ctx.path().equals("/health") || ctx.path().startsWith("/health/")) {
-            return; // Health checks must get through especially when the server is overloaded.
+            return; // Health checks bypass the limits, so that they work on an overloaded server.
         }
-        // A forwarded request was already counted for its address by the forwarding member, so count it under its id.
+        // The forwarding member has already counted a forwarded request against its client's address. Use the request
+        // id in place of the address here.
         String address = HttpForwarder.principal(ctx) != null
                 ? RequestIds.of(ctx)
                 : ClientAddressGroups.of(ClientAddress.of(JettyAccess.request(ctx)));

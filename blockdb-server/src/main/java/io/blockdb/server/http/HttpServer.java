@@ -53,7 +53,7 @@ public final class HttpServer implements AutoCloseable {
     private static final int COPY_BUFFER_BYTES = 1 << 10;
 
     private final Javalin javalin;
-    /** Null until the server listens. */
+    /** The connector for the server's port; null until the server listens. */
     private volatile @Nullable ServerConnector connector;
 
     private final ServerConfig settings;

@@ -17,12 +17,16 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Lists the newest writes of a ledger, and those that were committed together.
+ * The routes that list a ledger's most recent writes, and the writes that were committed in the same batch as a given
+ * entry.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record ActivityResource(LedgerResolver targets, ActivityService activity) {
-    /** With the longest keys, that is about as much as a page of a scan. */
+    /**
+     * The maximum number of writes in a response. With keys of the maximum length, that is about the size of a scan
+     * page.
+     */
     private static final int WRITES_MAX = 100;
 
     List<Route> routes() {

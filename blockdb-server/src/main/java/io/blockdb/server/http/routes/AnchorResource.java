@@ -18,9 +18,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Serves what the anchors have accepted, with their evidence.
+ * The route that lists the checkpoints that external anchors have accepted, with the evidence of each acceptance.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record AnchorResource(LedgerResolver targets, AnchorScheduler anchors) {
     List<Route> routes() {
@@ -62,7 +62,7 @@ record AnchorResource(LedgerResolver targets, AnchorScheduler anchors) {
         json.writeEndArray();
     }
 
-    /** Writes the field of {@code /health}, unless there is no anchor. */
+    /** Writes the field {@code anchors} of the {@code /health} response, unless the list is empty. */
     static void health(JsonGenerator json, List<AnchorStatus> all) throws IOException {
         if (all.isEmpty()) {
             return;

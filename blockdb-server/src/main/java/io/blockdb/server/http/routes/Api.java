@@ -23,19 +23,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All routes of a server, and what they need.
+ * Assembles the HTTP server from all routes and the services that they need.
  *
  * @param config the server's settings
- * @param node the node that it serves
+ * @param node the node whose data is served
  * @param gate authenticates callers
- * @param memory what clients may take
- * @param feed the live feed
- * @param transactions the transactions that clients have begun
- * @param ledgers proofs, reports and maintenance
- * @param witnesses its witnesses, and the one that it is
- * @param traffic the threads, limits and log of its port
- * @param monitoring the sources of health and metrics
- * @param clock the clock that decides when tokens expire
+ * @param memory the memory budget for client requests
+ * @param feed serves change streams
+ * @param transactions the interactive transactions that clients have begun
+ * @param ledgers the services for proofs, reports and maintenance
+ * @param witnesses the external witnesses, and this server's own witness service
+ * @param traffic the port's thread pool, request limits and request log
+ * @param monitoring the sources of health reports and metrics
+ * @param clock the clock that determines when tokens expire
  */
 public record Api(
         ServerConfig config,
@@ -50,13 +50,14 @@ public record Api(
         MonitoringSources monitoring,
         InstantSource clock) {
     /**
-     * A server that does not listen yet.
+     * Creates the HTTP server, without starting it.
      *
-     * @param certificates the certificates for TLS; null: no TLS
-     * @param more further routes
-     * @param grpc takes the connections of HTTP/2; null if they are refused
+     * @param certificates the certificates for TLS; null for no TLS
+     * @param extraRoutes routes to serve in addition to the standard ones
+     * @param grpc serves HTTP/2 connections; null if they are rejected
      */
-    public HttpServer server(@Nullable Certificates certificates, List<Route> more, @Nullable Http2Protocol grpc) {
+    public HttpServer server(
+            @Nullable Certificates certificates, List<Route> extraRoutes, @Nullable Http2Protocol grpc) {
         return new HttpServer(
                 config,
                 certificates,
@@ -65,25 +66,26 @@ public record Api(
                 memory,
                 monitoring.metrics(),
                 traffic,
-                answers -> site(answers, more, grpc));
+                responseExecutor -> application(responseExecutor, extraRoutes, grpc));
     }
 
-    private HttpServer.Application site(Executor answers, List<Route> more, @Nullable Http2Protocol grpc) {
+    private HttpServer.Application application(
+            Executor responseExecutor, List<Route> extraRoutes, @Nullable Http2Protocol grpc) {
         Duration timeout = config.get(ServerSettings.REQUEST_TIMEOUT);
         HttpForwarder forwarder = new HttpForwarder(ledgers.holders(), memory);
         LedgerResolver targets = new LedgerResolver(ledgers.holders(), forwarder);
         SnapshotRead read = new SnapshotRead(node, ledgers.blocks(), config);
         EvidenceQueue evidence = new EvidenceQueue(ledgers.proofs(), traffic, config);
         TrustedKeyCheck keys = new TrustedKeyCheck(ledgers.proofs());
-        WriteResource writes = new WriteResource(node, answers, evidence, keys, config, timeout);
+        WriteResource writes = new WriteResource(node, responseExecutor, evidence, keys, config, timeout);
         DocsResource docs = new DocsResource(gate::provider);
         List<Route> routes = Stream.of(
                         writes.routes(),
-                        new IngestResource(answers, config, timeout, memory).routes(),
+                        new IngestResource(responseExecutor, config, timeout, memory).routes(),
                         new ImportResource(ledgers.reports(), config, timeout).routes(),
                         new ReadResource(targets, read, ledgers.proofs()).routes(),
                         new ScanResource(targets, read, ledgers.proofs()).routes(),
-                        new BatchChainResource(node, answers, config, timeout).routes(),
+                        new BatchChainResource(node, responseExecutor, config, timeout).routes(),
                         new FindResource(targets, read, timeout).routes(),
                         new DiffResource(targets, read).routes(),
                         new TransactionResource(config, node, gate, transactions, keys).routes(),
@@ -114,7 +116,7 @@ public record Api(
                         new AuthResource(gate, config).routes(),
                         new TokenResource(gate, clock).routes(),
                         docs.routes(),
-                        more)
+                        extraRoutes)
                 .flatMap(List::stream)
                 .toList();
         return new HttpServer.Application(routes, docs.parameters(), forwarder, grpc);

@@ -34,12 +34,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Login and logout, and the principals with their roles and passwords. {@link TokenResource} handles tokens.
+ * The routes for login and logout, and for managing principals, their roles and their passwords. {@link TokenResource}
+ * manages API tokens.
  *
- * <p>Changes are refused while authentication is off. Otherwise, anyone who can reach the server could create an admin
- * for later.
+ * <p>Changes are rejected while authentication is off. Otherwise anyone who can reach the server could create an admin
+ * account, and use it once authentication is on.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record AuthResource(CallerAuthenticator gate, ServerConfig config) {
 
@@ -71,7 +72,7 @@ record AuthResource(CallerAuthenticator gate, ServerConfig config) {
                         RequestBodyReader.small(this::setPassword)));
     }
 
-    /** Fails if authentication is off. */
+    /** Rejects the request with status 409 if authentication is off. */
     static void checkEnabled(CallerAuthenticator authenticator) {
         if (!authenticator.enabled()) {
             throw new HttpProblem(

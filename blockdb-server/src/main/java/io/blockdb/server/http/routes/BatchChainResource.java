@@ -36,13 +36,15 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 
 /**
- * Writes batches in order, each only after the one before it, and lets them share their syncs.
+ * The route that pipelines several batches: they commit in order, each only if its predecessor has, and they can share
+ * fsyncs.
  *
- * <p>All batches are handed in at once. Each has the condition that the last put of its predecessor has the sequence
- * that it gets if nobody else writes. So a refusal, another writer or a change of the order ends the chain, and leaves
- * no hole.
+ * <p>All batches are submitted at once. Each has the precondition that its predecessor's last put has the sequence
+ * number that it gets if no other client writes. A rejected batch, a concurrent writer or a reordering therefore ends
+ * the chain, so that the written batches are always a prefix of the request. With shards, only the first batch is
+ * written.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record BatchChainResource(Node node, Executor answers, ServerConfig config, Duration timeout) {
 
@@ -89,13 +91,17 @@ record BatchChainResource(Node node, Executor answers, ServerConfig config, Dura
         });
     }
 
-    /** @param first the sequence of the ledger's next entry */
-    private static List<WriteBatch> chain(GuardedStore store, List<WriteRequest> requests, long first)
+    /**
+     * Builds the batches, each with the preconditions that chain it to the earlier ones.
+     *
+     * @param firstSequence the sequence number that the ledger's next entry will get
+     */
+    private static List<WriteBatch> chain(GuardedStore store, List<WriteRequest> requests, long firstSequence)
             throws IOException {
         List<WriteBatch> batches = new ArrayList<>();
         Map<Key, Condition> written = new HashMap<>();
         Condition last = null;
-        long sequence = first;
+        long sequence = firstSequence;
         for (WriteRequest request : requests) {
             WriteBatch batch = new WriteBatch().onBehalfOf(request.onBehalfOf());
             List<Condition> conditions = new ArrayList<>(last == null ? List.of() : List.of(last));
@@ -111,7 +117,8 @@ record BatchChainResource(Node node, Executor answers, ServerConfig config, Dura
                     conditions.add(earlier);
                 }
             }
-            // Another writer can push an earlier put of the same key to the expected sequence.
+            // The last put must be to a new key. Otherwise a concurrent write could shift an earlier put of that key to
+            // the expected sequence, and satisfy the next batch's condition.
             if (earlier != null || last instanceof Condition.Absent) {
                 throw HttpProblem.invalid("batch " + batches.size()
                         + " must end with a put of a key that the request has not written before");
@@ -122,7 +129,10 @@ record BatchChainResource(Node node, Executor answers, ServerConfig config, Dura
         return batches;
     }
 
-    /** Where the written batches begin. Fails if there is none, or if that is not known. */
+    /**
+     * Returns the first sequence number of each batch in the written prefix of the chain. Throws if the first batch has
+     * failed, or if the prefix ends at a batch whose outcome is unknown.
+     */
     private static long[] sequences(List<CompletableFuture<WriteResult>> writes) {
         return IntStream.range(0, writes.size())
                 .takeWhile(i -> i == 0 || mayBeWritten(writes.get(i)))

@@ -6,13 +6,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Runs tasks in batches, for work in which the first task of a batch pays for the others.
+ * Runs tasks serially, in batches, in the manner of group commit. It suits work in which the first task of a batch does
+ * the expensive part for the others, such as signing a checkpoint.
  *
- * <p>Callers that repeat their calls tend to split into two halves that take turns, and each half pays. So a batch
- * waits until the queue is as long as it was during the last batch. It waits no longer than that batch took, counted
- * from its end. A caller that stays alone never waits.
+ * <p>Callers that submit in a loop tend to split into two alternating groups, each of which pays that cost. To merge
+ * them, a batch lingers until the queue is as long as it was at its longest during the previous batch. It lingers for
+ * at most that batch's duration, counted from that batch's end. A caller that is always alone never waits.
  *
- * <p>Threading: any thread. This object's lock guards all fields.
+ * <p>Threading: thread-safe. This object's monitor guards all mutable fields.
  */
 final class BatchingExecutor implements Executor {
     private final Executor serial;
@@ -25,7 +26,12 @@ final class BatchingExecutor implements Executor {
     private long batchBegan;
     private long deadline;
 
-    /** @param serial runs one task at a time, in order */
+    /**
+     * Creates an executor that delegates to {@code serial}.
+     *
+     * @param serial runs one task at a time, in order
+     * @param waitMax the upper limit on how long a batch lingers
+     */
     BatchingExecutor(Executor serial, Duration waitMax, LongSupplier nanoTime) {
         this.serial = serial;
         this.waitNanosMax = waitMax.toNanos();
@@ -64,8 +70,9 @@ final class BatchingExecutor implements Executor {
 
     private synchronized void awaitBatch() {
         try {
-            for (long left; queued < longestQueue && (left = deadline - nanoTime.getAsLong()) > 0; ) {
-                TimeUnit.NANOSECONDS.timedWait(this, left);
+            for (long remainingNanos;
+                    queued < longestQueue && (remainingNanos = deadline - nanoTime.getAsLong()) > 0; ) {
+                TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

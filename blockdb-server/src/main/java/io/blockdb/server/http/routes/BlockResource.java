@@ -20,9 +20,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Serves the blocks of the ledger: headers, and the leaf data of their entries.
+ * The routes that serve a ledger's blocks: their headers, and the Merkle leaf data of their entries.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record BlockResource(LedgerResolver targets, SnapshotRead reading, BlockService blocks) {
     List<Route> routes() {
@@ -84,7 +84,7 @@ record BlockResource(LedgerResolver targets, SnapshotRead reading, BlockService 
         throw HttpProblem.invalid("a block's height must be 0 or more, is " + InputSanitizer.text(text));
     }
 
-    /** Writes what is known about a block without its entries. */
+    /** Writes the fields of a block header, followed by the encoded header in base64. */
     private static void header(JsonGenerator json, BlockHeader header) throws IOException {
         json.writeNumberField("height", header.height());
         json.writeStringField("block_hash", header.hash().toString());

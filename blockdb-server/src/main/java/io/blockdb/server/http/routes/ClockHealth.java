@@ -4,11 +4,14 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.db.Clocks;
 import java.io.IOException;
 
-/** Reports the time of the server, of its machine and of the ledger. They differ if a clock was set wrong. */
+/**
+ * Writes the field {@code clock} of the health report: the time that the server uses, the system clock's time, and the
+ * newest block's timestamp. Differences between them help to diagnose a wrong clock.
+ */
 final class ClockHealth {
     private ClockHealth() {}
 
-    /** Writes the three times, in microseconds since the Unix epoch. */
+    /** Writes the object {@code clock}, whose times are in microseconds since the Unix epoch. */
     static void write(JsonGenerator json, Clocks clocks) throws IOException {
         json.writeObjectFieldStart("clock");
         json.writeNumberField("time", clocks.time());

@@ -23,9 +23,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The cluster: what this node knows of it, and who belongs to it.
+ * The routes that report the cluster's status and health, as this node sees them, and that add and remove members.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record ClusterResource(Node node, MembershipService members) {
 
@@ -55,7 +55,10 @@ record ClusterResource(Node node, MembershipService members) {
         HttpReplies.success(ctx, json -> RecordJson.field(json, "moves", moves));
     }
 
-    /** A cluster that has lost a member still answers 200, because load balancers ask here. */
+    /**
+     * Reports the cluster's health. A degraded cluster that still serves gets status 200, because load balancers poll
+     * this route.
+     */
     private void health(Context ctx) {
         MembershipService.Health health = members.health();
         ctx.status(health.success() ? 200 : 503)

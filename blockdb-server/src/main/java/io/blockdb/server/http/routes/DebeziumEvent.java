@@ -13,24 +13,28 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event of Debezium's connector for PostgreSQL.
+ * A change event from Debezium's PostgreSQL connector.
  *
- * @param row the text of the row, with every digit. For a delete, the row before it
- * @param keyFields the row with the further field {@code source.table}
+ * @param row the row's original JSON text, so that numbers keep all their digits. For a delete, this is the row before
+ *     the change
+ * @param keyFields the row's JSON with the extra field {@code source.table}, from which the record's key is built
  */
 record DebeziumEvent(LogPosition position, String row, String keyFields) {
     private static final Pattern LSN = Pattern.compile("\\d{1,20}");
     private static final Pattern OPERATION = Pattern.compile("\"[cudr]\"");
 
     /**
-     * Identifies an event among those of its row.
+     * Identifies a change event among the events of one row.
      *
-     * @param lsn its place in PostgreSQL's write-ahead log
-     * @param operation c for an insert, u for an update, d for a delete, r for a row of a snapshot
+     * @param lsn the event's log sequence number in PostgreSQL's WAL
+     * @param operation c for an insert, u for an update, d for a delete, r for a row read by a snapshot
      */
     record LogPosition(String lsn, char operation) {}
 
-    /** Reads an event with or without its schema. Returns null for a heartbeat or a message. */
+    /**
+     * Parses a change event, with or without its schema envelope. Returns null for a heartbeat or a logical decoding
+     * message.
+     */
     static @Nullable DebeziumEvent parse(String text) throws IOException {
         Map<String, String> event = fields(text);
         if (event.containsKey("payload")) {
@@ -53,7 +57,7 @@ record DebeziumEvent(LogPosition position, String row, String keyFields) {
         return new DebeziumEvent(new LogPosition(lsn, operation), row, keyFields);
     }
 
-    /** The JSON text of each field of an object. */
+    /** Splits a JSON object into the unparsed JSON text of each field, keyed by field name. */
     private static Map<String, String> fields(String object) throws IOException {
         Map<String, String> fields = new HashMap<>();
         ObjectParser.BOUNDED.parse(object, parser -> {

@@ -31,18 +31,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies Debezium's events to a versioned table, in their order and each one once. The batch that changes a row also
- * writes the event's id to a write-once table, if that id is absent. So requests may race, and an event is still known
- * after its row was deleted or erased.
+ * Applies Debezium change events to a versioned table, in order and exactly once. The batch that changes a row also
+ * writes the event's id to a write-once deduplication table, on condition that the id is absent. Concurrent requests
+ * are therefore safe, and a duplicate is still detected after its row was deleted or erased.
  *
- * <p>It would not be enough to keep each row's highest position. A transaction that is open during a snapshot arrives
- * after the snapshot, but can have lower positions.
+ * <p>Keeping only each row's highest LSN would not be enough. A transaction that is open during a snapshot arrives
+ * after the snapshot, but can have lower LSNs.
  *
- * <p>Threading: one step at a time, each in any thread.
+ * <p>Threading: the asynchronous steps run one at a time, on any thread.
  *
- * @param seen the table of the ids
+ * @param seen the deduplication table
  * @param threads runs the reads, which may block
- * @param memory holds the stored value that is being compared
+ * @param memory accounts for the stored value that is being compared
  */
 record DebeziumWriter(
         GuardedStore store,
@@ -52,13 +52,17 @@ record DebeziumWriter(
         MemoryBudget.Account memory,
         Deadline deadline,
         IngestCounts counts) {
-    /** An event has up to two conditions, and the caller's rights add more. */
+    /**
+     * The maximum number of events in a batch. This bounds the batch's conditions: each event adds up to two, and the
+     * caller's permissions add more.
+     */
     private static final int EVENTS_MAX = 1_000;
 
-    /** The refusals that another writer causes. */
-    private static final Set<Reason> OVERTAKEN = EnumSet.of(Reason.CONDITION_FAILED, Reason.TABLE_CHANGED);
+    /** The rejection reasons that a concurrent writer can cause. The batch is then rebuilt and retried. */
+    private static final Set<Reason> CONCURRENT_WRITE_REASONS =
+            EnumSet.of(Reason.CONDITION_FAILED, Reason.TABLE_CHANGED);
 
-    /** Completes once each event is durable. */
+    /** Applies the events, one batch after another. The future completes once all of them are durable. */
     CompletableFuture<@Nullable Void> run(List<IngestEvent> events) {
         CompletableFuture<@Nullable Void> done = CompletableFuture.completedFuture(null);
         for (int from = 0, to; from < events.size(); from = to) {
@@ -69,7 +73,10 @@ record DebeziumWriter(
         return done;
     }
 
-    /** A batch has each row once, and at least one event. */
+    /**
+     * Returns the exclusive end index of the batch that begins at {@code from}. A batch has at least one event, and
+     * ends before a repeated row or at the size limits.
+     */
     private int endOfBatch(List<IngestEvent> events, int from) {
         int countMax = Math.min(EVENTS_MAX, config.get(LimitSettings.BATCH_OPERATIONS) / 2);
         Set<ByteBuffer> keys = new HashSet<>();
@@ -85,21 +92,22 @@ record DebeziumWriter(
     }
 
     private CompletableFuture<@Nullable Void> write(List<IngestEvent> events) {
-        return store.read(ReadPoint.NOW.announcing(this::hold))
-                .thenComposeAsync(moment -> Task.start(() -> write(events, moment)), threads)
-                .exceptionallyCompose(failure ->
-                        Task.cause(failure) instanceof RefusedException refusal && OVERTAKEN.contains(refusal.reason())
-                                ? write(events)
-                                : CompletableFuture.failedFuture(failure));
+        return store.read(ReadPoint.NOW.announcing(this::reserveValue))
+                .thenComposeAsync(snapshot -> Task.start(() -> write(events, snapshot)), threads)
+                .exceptionallyCompose(failure -> Task.cause(failure) instanceof RefusedException rejection
+                                && CONCURRENT_WRITE_REASONS.contains(rejection.reason())
+                        ? write(events)
+                        : CompletableFuture.failedFuture(failure));
     }
 
-    private CompletableFuture<@Nullable Void> write(List<IngestEvent> events, StoreSnapshot moment) throws IOException {
+    private CompletableFuture<@Nullable Void> write(List<IngestEvent> events, StoreSnapshot snapshot)
+            throws IOException {
         WriteBatch batch = new WriteBatch();
         List<AtomicInteger> outcomes = new ArrayList<>();
         try {
             for (IngestEvent event : events) {
                 deadline.run();
-                outcomes.add(add(event, moment, batch));
+                outcomes.add(add(event, snapshot, batch));
             }
         } finally {
             memory.close();
@@ -109,24 +117,27 @@ record DebeziumWriter(
         return written.thenRun(() -> outcomes.forEach(AtomicInteger::incrementAndGet));
     }
 
-    /** Adds to a batch what an event changes. Returns the count to which the event belongs. */
-    private AtomicInteger add(IngestEvent event, StoreSnapshot moment, WriteBatch batch) throws IOException {
+    /**
+     * Adds an event's writes and conditions to a batch, unless the event is a duplicate. Returns the counter to
+     * increment once the batch has committed.
+     */
+    private AtomicInteger add(IngestEvent event, StoreSnapshot snapshot, WriteBatch batch) throws IOException {
         byte[] id = event.id();
-        if (moment.get(seen, id, EntryDetail.VALUE) != null) {
+        if (snapshot.get(seen, id, EntryDetail.VALUE) != null) {
             return counts.existing();
         }
         batch.expectAbsent(seen, id).put(seen, id, new byte[0]);
         Operation.Put row = event.put();
         char operation = Objects.requireNonNull(event.position()).operation();
         if (operation == 'd') {
-            if (expectCurrent(row, moment, batch) == null) {
+            if (expectCurrent(row, snapshot, batch) == null) {
                 return counts.existing();
             }
             batch.delete(row.table(), row.key());
             return counts.written();
         }
-        // A snapshot that starts again gives the same rows new positions.
-        Revision stored = operation == 'r' ? expectCurrent(row, moment, batch) : null;
+        // A restarted Debezium snapshot sends the same rows with new LSNs, so compare them with the stored rows.
+        Revision stored = operation == 'r' ? expectCurrent(row, snapshot, batch) : null;
         if (stored != null && stored.state() == Revision.State.ERASED) {
             return counts.erased();
         }
@@ -137,10 +148,13 @@ record DebeziumWriter(
         return counts.written();
     }
 
-    /** Reads a row, and makes the batch depend on it. Returns null if it is absent. */
-    private static @Nullable Revision expectCurrent(Operation.Put row, StoreSnapshot moment, WriteBatch batch)
+    /**
+     * Reads a row's current revision, and makes the batch conditional on it being unchanged. Returns null if the row is
+     * absent.
+     */
+    private static @Nullable Revision expectCurrent(Operation.Put row, StoreSnapshot snapshot, WriteBatch batch)
             throws IOException {
-        Entry entry = moment.get(row.table(), row.key(), EntryDetail.VALUE);
+        Entry entry = snapshot.get(row.table(), row.key(), EntryDetail.VALUE);
         if (entry == null) {
             batch.expectAbsent(row.table(), row.key());
             return null;
@@ -150,8 +164,8 @@ record DebeziumWriter(
         return stored;
     }
 
-    /** Counts a stored value in place of the one before it. */
-    private void hold(int length) {
+    /** Reserves memory for a stored value that is about to be read, releasing that of the previous value. */
+    private void reserveValue(int length) {
         memory.close();
         memory.take(length, "a stored row");
     }

@@ -33,9 +33,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists what has changed between two moments, in pages: the records of one table, or the entries of all.
+ * The routes that report on the period between two points in time: the changed records of one table (diff), the entries
+ * written to one or all tables (activity), and the recording gaps (breaks).
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record DiffResource(LedgerResolver targets, SnapshotRead reading) {
     List<Route> routes() {
@@ -100,11 +101,14 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
         });
     }
 
-    /** A warning if the table does not exist. Its empty list would otherwise pass for an all-clear. */
-    private static List<String> unknownTable(StoreSnapshot moment, TableName table) throws IOException {
+    /**
+     * Returns a warning if a table does not exist, and otherwise an empty list. Without the warning, the empty result
+     * for a misspelt table would suggest that nothing has changed.
+     */
+    private static List<String> unknownTable(StoreSnapshot snapshot, TableName table) throws IOException {
         boolean exists = table.isSystem()
                 || table.equals(TableName.DEFAULT)
-                || moment.tables(false).stream()
+                || snapshot.tables(false).stream()
                         .anyMatch(each -> each.info().name().equals(table));
         return exists ? List.of() : List.of("There is no table '" + table + "'. Check the spelling and the case.");
     }
@@ -150,17 +154,18 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
     private void answer(Context ctx, LedgerTarget target, @Nullable ReadPoint from, ReadPoint to, DiffQuery query)
             throws IOException {
         List<String> ledgers = target.store().ledgers();
-        reading.at(ctx, target, to, moment -> {
+        reading.at(ctx, target, to, snapshot -> {
             RequestMemory.of(ctx).awaitTurn();
-            DiffResult result = moment.diff(from, query);
+            DiffResult result = snapshot.diff(from, query);
             if (query.output() == DiffQuery.Content.KEYS && to.cut() != null && to.micros() != null) {
-                // A client asks like this before it fetches receipts. Its verdict has no place for a warning.
+                // Clients send this query before they fetch receipts. Their verdict cannot show warnings, so reject an
+                // empty result that has any.
                 result.refuseIfEmptyWithWarnings(
-                        query, rest -> moment.diff(result.start(), rest).page());
+                        query, rest -> snapshot.diff(result.start(), rest).page());
             }
-            // A table that was created after the period is not misspelt, so the present decides.
+            // Check the table's name against the present too, because a table created after the period is not misspelt.
             boolean absent = result.page().changes().isEmpty()
-                    && !unknownTable(moment, query.table()).isEmpty();
+                    && !unknownTable(snapshot, query.table()).isEmpty();
             SearchNotes notes = absent
                     ? result.notes()
                             .with(unknownTable(

@@ -17,21 +17,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the pages for people, the API's description in OpenAPI, and at the root a way to them. The pages
- * load nothing from other servers, and their policies make browsers enforce that.
+ * Serves the web pages (documentation, console and check page), the OpenAPI description, and links to them at the root
+ * path. The pages load nothing from other servers, and their Content-Security-Policy enforces that.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class DocsResource {
-    private final StaticFolder parts = new StaticFolder("docs");
+    private final StaticFolder docs = new StaticFolder("docs");
     private final StaticFolder console = new StaticFolder("console");
-    private final Supplier<@Nullable OidcProvider> signOn;
+    private final Supplier<@Nullable OidcProvider> oidcProvider;
 
-    DocsResource(Supplier<@Nullable OidcProvider> signOn) {
-        this.signOn = signOn;
+    DocsResource(Supplier<@Nullable OidcProvider> oidcProvider) {
+        this.oidcProvider = oidcProvider;
     }
 
-    /** The query parameters that the description lists. */
+    /** Returns the query parameters that the OpenAPI description lists for each route. */
     QueryParameters parameters() {
         try {
             return new QueryParameters(StaticFile.text("openapi.json").getBytes(StandardCharsets.UTF_8));
@@ -42,20 +42,23 @@ final class DocsResource {
 
     List<Route> routes() {
         return List.of(
-                new Route(HandlerType.GET, "/", RouteAccess.OPEN, DocsResource::start),
+                new Route(HandlerType.GET, "/", RouteAccess.OPEN, DocsResource::root),
                 new Route(HandlerType.GET, "/openapi.json", RouteAccess.OPEN, ctx -> ApiPages.DESCRIPTION.answer(ctx)),
                 new Route(HandlerType.GET, "/docs", RouteAccess.OPEN, ctx -> ApiPages.DOCS.answer(ctx)),
                 new Route(HandlerType.GET, "/console", RouteAccess.OPEN, this::console),
                 new Route(HandlerType.GET, "/ledger", RouteAccess.OPEN, console::index),
                 new Route(HandlerType.GET, "/check", RouteAccess.OPEN, CheckPage::answer),
-                new Route(HandlerType.GET, "/docs/{file}", RouteAccess.OPEN, parts::answer),
+                new Route(HandlerType.GET, "/docs/{file}", RouteAccess.OPEN, docs::answer),
                 new Route(HandlerType.GET, "/console/<file>", RouteAccess.OPEN, console::answer));
     }
 
-    /** The console may also call the provider of single sign-on, to get its token. */
+    /**
+     * Serves the console's page. With single sign-on, its Content-Security-Policy also allows calls to the identity
+     * provider's token endpoint.
+     */
     private void console(Context ctx) {
         console.index(ctx);
-        OidcProvider provider = signOn.get();
+        OidcProvider provider = oidcProvider.get();
         if (provider != null && !provider.tokenEndpoint().isEmpty()) {
             URI endpoint = URI.create(provider.tokenEndpoint());
             ctx.header(
@@ -64,8 +67,11 @@ final class DocsResource {
         }
     }
 
-    /** The links are relative, so that they also work behind a proxy that adds a path prefix. */
-    private static void start(Context ctx) {
+    /**
+     * Serves the root path: redirects browsers to the console, and gives other clients links to the pages. The URLs are
+     * relative, so that they work behind a proxy that adds a path prefix.
+     */
+    private static void root(Context ctx) {
         ctx.header("Cache-Control", "no-cache");
         ctx.res().addHeader("Vary", "Accept");
         String accept = ctx.header("Accept");
@@ -84,7 +90,10 @@ final class DocsResource {
         });
     }
 
-    /** They are compressed and hashed at the first request, so that a server starts sooner. */
+    /**
+     * A lazy holder for the API documentation. The files are compressed and hashed on first use, to shorten server
+     * startup.
+     */
     private static final class ApiPages {
         static final StaticFile DESCRIPTION = StaticFile.read("openapi.json", "application/json");
         static final StaticFile DOCS = StaticFile.read("docs/docs.html", StaticFile.HTML);

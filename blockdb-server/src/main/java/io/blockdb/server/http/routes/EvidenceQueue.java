@@ -34,14 +34,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the evidence that goes into the answer to a write. One thread serves the committed writes in turn. The
- * checkpoint that it signs for the first one covers all that wait, so they need neither a thread nor a signature of
- * their own.
+ * Builds the proof of a committed write (its evidence), for inclusion in the write's response. Without shards, one
+ * thread processes the waiting writes in turn. The checkpoint signed for the first covers all that are waiting, so they
+ * need neither a thread nor a signature of their own.
  *
- * <p>The write is done, so nothing here fails its request. Without evidence the client asks {@code ledger/written},
- * which also tells it what is wrong.
+ * <p>The write has already committed, so a failure here never fails its request. A client that gets no proof requests
+ * one from {@code ledger/written}, which also reports the cause of a failure.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class EvidenceQueue {
     private static final Logger LOG = LoggerFactory.getLogger(EvidenceQueue.class);
@@ -52,28 +52,42 @@ final class EvidenceQueue {
     private final ProofService proofs;
     private final SharedPortResources traffic;
 
-    /** How long an answer waits for its evidence. */
-    private final Duration patience;
+    /** How long a response waits for its proof before it is sent without one. */
+    private final Duration proofTimeout;
 
     private final Executor signing;
 
-    /** A queue of its own, so that other members delay only the clients that need them. */
+    /**
+     * The queue for proofs that need other members' signatures. It is separate, so that slow members delay only the
+     * clients that need them.
+     */
     private final Executor cosigning;
 
-    /** With shards, each caller's rights take a round of messages. Those must not wait for each other. */
+    /**
+     * The executor for a sharded database. There, checking each caller's permissions takes a network round trip, so the
+     * proofs are built in parallel.
+     */
     private final Executor parallel;
 
-    /** For each shard, the sizes of the last checkpoints in answers. Guarded by this. */
+    /**
+     * For each shard, the tree sizes of the newest checkpoints that were sent in responses. Guarded by this object's
+     * monitor.
+     */
     private final Map<Integer, NavigableSet<Long>> recentSizes = new HashMap<>();
 
     /**
-     * The evidence that a write asks for.
+     * A client's request for the proof of its write.
      *
-     * @param since the size of the client's checkpoint, or 0
+     * @param id the write's idempotency key
+     * @param signatures the number of member signatures that the checkpoint must have
+     * @param since the tree size of the checkpoint that the client has; 0 if it has none
      */
-    @SuppressWarnings("ArrayRecordComponent") // It is never compared.
+    @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
     record Request(AccessGuard guard, List<String> ledgers, byte[] id, int signatures, long since) {
-        /** Null if it asks for none. Older servers ignore these parameters because of their underscore. */
+        /**
+         * Parses the query parameters {@code _signatures} and {@code _since}, and returns null if no proof is
+         * requested. Older servers ignore these parameters, because they begin with an underscore.
+         */
         static @Nullable Request of(Context ctx) throws IOException {
             int signatures = (int) HttpArguments.number(ctx, "_signatures", 1, Checkpoint.SIGNATURES_MAX, 0);
             long since = HttpArguments.number(ctx, "_since", 0, Long.MAX_VALUE, 0);
@@ -96,7 +110,7 @@ final class EvidenceQueue {
     EvidenceQueue(ProofService proofs, SharedPortResources traffic, ServerConfig config) {
         this.proofs = proofs;
         this.traffic = traffic;
-        this.patience = config.get(ServerSettings.REQUEST_TIMEOUT).dividedBy(10);
+        this.proofTimeout = config.get(ServerSettings.REQUEST_TIMEOUT).dividedBy(10);
         this.signing = batching(traffic.threads());
         this.parallel = new WriteResponseExecutor(traffic.threads(), config.get(ServerSettings.THREADS_MAX) / 2);
         this.cosigning = batching(traffic.threads());
@@ -106,11 +120,14 @@ final class EvidenceQueue {
         return new BatchingExecutor(new WriteResponseExecutor(threads, 1), BATCH_WAIT_MAX, System::nanoTime);
     }
 
-    /** Completes with the further fields of the answer, which may be none. */
+    /**
+     * Queues the building of a write's proof. The future completes with the extra fields for the response, which are
+     * empty if the proof is unavailable or takes too long.
+     */
     CompletableFuture<Json.Fields> submit(Request request, Author onBehalfOf, WriteResult written) {
         CompletableFuture<Json.Fields> fields = new CompletableFuture<>();
-        Executor thread = request.ledgers.size() > 1 ? parallel : request.signatures > 1 ? cosigning : signing;
-        thread.execute(() -> {
+        Executor executor = request.ledgers.size() > 1 ? parallel : request.signatures > 1 ? cosigning : signing;
+        executor.execute(() -> {
             try {
                 complete(fields, request, onBehalfOf, written);
             } catch (IOException | MalformedException | RuntimeException e) {
@@ -119,7 +136,7 @@ final class EvidenceQueue {
                 fields.complete(NOTHING);
             }
         });
-        return fields.completeOnTimeout(NOTHING, patience.toNanos(), TimeUnit.NANOSECONDS);
+        return fields.completeOnTimeout(NOTHING, proofTimeout.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     private void complete(
@@ -129,11 +146,11 @@ final class EvidenceQueue {
         if (fields.isDone() || written.transaction() != null || !proofs.isHere(home)) {
             return;
         }
-        Runnable endTurn = traffic.limits().awaitTurn();
+        Runnable releasePermit = traffic.limits().awaitTurn();
         try {
             fields.complete(evidence(home, request, onBehalfOf));
         } finally {
-            endTurn.run();
+            releasePermit.run();
         }
     }
 
@@ -160,7 +177,11 @@ final class EvidenceQueue {
         };
     }
 
-    /** The sizes that the client may hold when this answer arrives: its other calls have got answers meanwhile. */
+    /**
+     * Returns the tree sizes from which the client may need a consistency proof to {@code size}: its own
+     * ({@code since}), and newer ones that its concurrent calls may have received meanwhile. Also records {@code size}
+     * for later calls.
+     */
     private synchronized NavigableSet<Long> olderSizes(int shard, long since, long size) {
         NavigableSet<Long> recent = recentSizes.computeIfAbsent(shard, unused -> new TreeSet<>());
         if (recent.add(size) && recent.size() > RECENT_SIZES) {

@@ -26,9 +26,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Serves evidence files.
+ * The routes that create evidence files: GET for the histories of selected keys, and POST for the result of a query.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record EvidenceResource(SnapshotRead reading, EvidenceFiles files) {
     List<Route> routes() {
@@ -57,27 +57,30 @@ record EvidenceResource(SnapshotRead reading, EvidenceFiles files) {
             throw HttpProblem.invalid("the question find takes at, and the others take from and to");
         }
         JsonByteEncoding encoding = HttpArguments.encoding(ctx);
-        Map<String, String> texts = new HashMap<>();
+        Map<String, String> parameters = new HashMap<>();
         for (String name : EvidenceQuestion.PARAMETERS.keySet()) {
             String text = ctx.queryParam(name);
             if (text != null) {
-                texts.put(
+                parameters.put(
                         name,
                         EvidenceQuestion.KEY_FILTERS.contains(name)
                                 ? Base64.getEncoder().encodeToString(encoding.decode(name, text))
                                 : text);
             }
         }
-        texts.put("since_expired", HttpArguments.flag(ctx, "since_expired") ? "true" : "");
+        parameters.put("since_expired", HttpArguments.flag(ctx, "since_expired") ? "true" : "");
         return EvidenceQuestion.of(
                 HttpArguments.table(ctx),
                 kind,
                 ctx.queryParam("from") == null ? null : SnapshotRead.point(ctx, "from", all, false),
                 SnapshotRead.point(ctx, finds ? "at" : "to", all, false),
-                texts);
+                parameters);
     }
 
-    /** Released clients check what they get, and cannot read version 4. So it comes only on request. */
+    /**
+     * Returns whether the client has requested version 4 of the evidence file format. That version is opt-in, because
+     * released clients check the files that they receive, and cannot read it.
+     */
     private static boolean asksForVersion4(Context ctx) {
         String version = ctx.queryParam("version");
         if (version != null && !version.equals("4")) {
@@ -106,7 +109,7 @@ record EvidenceResource(SnapshotRead reading, EvidenceFiles files) {
     private void send(Context ctx, LedgerTarget all, EvidenceSelection selection, Task<byte[]> file)
             throws IOException {
         reading.at(ctx, all, ReadPoint.NOW, now -> {
-            // Somebody without rights must not learn which tables exist.
+            // Check permissions first, so that an unauthorised caller cannot learn which tables exist.
             EvidenceRights unused = EvidenceFiles.visibility(all.guard().now(), selection);
             if (now.tables(false).stream()
                     .noneMatch(table -> table.info().name().equals(selection.table()))) {

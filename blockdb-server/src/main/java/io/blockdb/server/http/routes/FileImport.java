@@ -28,9 +28,10 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 
 /**
- * The import of a file that a request has brought. Its limits bound the memory, and what a small file can grow into.
+ * Imports a file that was uploaded as a request body. Its limits bound both the memory used, and how much data a small
+ * file can expand to.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class FileImport {
     private static final int LINES_MAX = 100_000;
@@ -50,7 +51,11 @@ final class FileImport {
     private final boolean skipUnchanged;
     private final InstantSource clock;
 
-    /** @param name of the file; its ending may decide the format */
+    /**
+     * Prepares the import of a file that is in memory.
+     *
+     * @param name the file's name, whose extension may determine the format
+     */
     FileImport(
             GuardedImportDatabase db,
             ServerConfig config,
@@ -70,14 +75,17 @@ final class FileImport {
         this.clock = InstantSource.fixed(Instant.EPOCH.plus(db.time(), ChronoUnit.MICROS));
     }
 
-    /** The refusal of a file that only the command line can import. */
+    /**
+     * Returns the 413 error for a file that exceeds the server's limits, which advises importing it with the command
+     * line.
+     */
     static HttpProblem tooLarge(String why) {
         return new HttpProblem(
                 HttpProblem.Kind.TOO_LARGE,
                 why + ", and nothing was written: import it with 'blockdb-cli import FILE --url URL'");
     }
 
-    /** Checks the whole file, and finds out what would happen to each line. It writes nothing. */
+    /** Validates the whole file and predicts the outcome of each line, without writing anything. */
     ImportReport dryRun(Deadline deadline) throws IOException {
         try (OperationInput input = open()) {
             if (String.join("", file.layout().columns().keySet()).length() > HEADER_LENGTH_MAX) {
@@ -128,7 +136,7 @@ final class FileImport {
         }
     }
 
-    /** Writes the file, after it was rehearsed. */
+    /** Imports the file. Call {@link #dryRun} first, because only that checks the size limits. */
     ImportReport write() throws IOException {
         try (OperationInput input = open()) {
             ImportReport report = new ImportReport(
@@ -143,7 +151,7 @@ final class FileImport {
                 if (importer.imported() == 0) {
                     throw e;
                 }
-                // Other failures promise that nothing was written.
+                // Some lines were written, and any other exception would tell the client that none were.
                 throw new OutcomeUnknownException(
                         "the import stopped after line %d, and what it has written is kept (%s): %s"
                                 .formatted(

@@ -31,9 +31,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Searches a table by the fields of its JSON values, in pages.
+ * The route that searches a table by the fields of its JSON values, with paginated results.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  *
  * @param timeout how long one request may search
  */
@@ -89,7 +89,10 @@ record FindResource(LedgerResolver targets, SnapshotRead reading, Duration timeo
         return HttpArguments.flag(ctx, "count") ? query.counting() : query;
     }
 
-    /** Reads a parameter, and names it if it is refused. One that is missing is empty. */
+    /**
+     * Parses a request parameter with {@code reader}, and turns a parse failure into a 400 error that names the
+     * parameter. A missing parameter is parsed as an empty string.
+     */
     static <T> T read(String name, @Nullable String text, Function<String, T> reader) {
         try {
             return reader.apply(text == null ? "" : text);
@@ -98,16 +101,19 @@ record FindResource(LedgerResolver targets, SnapshotRead reading, Duration timeo
         }
     }
 
-    private static SearchResultPage search(StoreSnapshot moment, Query query, EntryDetail detail, Deadline deadline)
+    private static SearchResultPage search(StoreSnapshot snapshot, Query query, EntryDetail detail, Deadline deadline)
             throws IOException {
         try {
-            return moment.find(query, detail, deadline);
+            return snapshot.find(query, detail, deadline);
         } catch (IllegalArgumentException e) {
             throw ErrorCode.of(e) == ErrorCode.INVALID ? HttpProblem.invalid("cursor or at: " + e.getMessage()) : e;
         }
     }
 
-    /** Writes the entries of a page. Returns the position where the next page begins, or null. */
+    /**
+     * Writes a page of search results, up to the page size limit. Returns the position at which the next page begins,
+     * or null after the last page.
+     */
     private byte @Nullable [] list(
             JsonGenerator json, Query query, SearchResultPage found, EntryDetail detail, JsonByteEncoding encoding)
             throws IOException {

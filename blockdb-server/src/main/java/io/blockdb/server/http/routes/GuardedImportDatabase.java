@@ -14,13 +14,16 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The database that an import uses, with the rights of the caller.
+ * The database as an HTTP import sees it, restricted to the caller's permissions.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 record GuardedImportDatabase(AccessGuard guard, Author onBehalfOf, ReportService reports) implements ImportDatabase {
 
-    /** Fails if the caller may not write a batch. The lines of an export name their own tables, and create them. */
+    /**
+     * Throws if the caller lacks permission to write a batch. Each line is checked, because lines of an export name
+     * their own tables. Creating a table requires an admin.
+     */
     void checkRights(ImportBatch batch) throws IOException {
         if (batch.table() != null) {
             guard.now().requireAdmin();
@@ -31,7 +34,7 @@ record GuardedImportDatabase(AccessGuard guard, Author onBehalfOf, ReportService
         }
     }
 
-    /** The time from which lifetimes count, in microseconds. */
+    /** Returns the time from which TTLs are counted, in microseconds since the Unix epoch. */
     long time() throws IOException {
         return guard.store().expiryAfter(Duration.ZERO);
     }
@@ -41,7 +44,10 @@ record GuardedImportDatabase(AccessGuard guard, Author onBehalfOf, ReportService
         return guard.store();
     }
 
-    /** Shards have no unique indexes, and an import asks for no others. */
+    /**
+     * Returns the secondary indexes, or none for a sharded database. An import needs only unique indexes, which shards
+     * do not support.
+     */
     @Override
     public List<IndexInfo> indexes() throws IOException {
         return spansShards() ? List.of() : reports.indexes(new LedgerTarget(guard, 0, false));

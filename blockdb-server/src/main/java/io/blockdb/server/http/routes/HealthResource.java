@@ -27,15 +27,16 @@ import java.util.Locale;
 import java.util.Objects;
 
 /**
- * Reports whether the server is running, whether it is ready, and its condition. None of this reads through the data.
+ * The routes for liveness and readiness probes, and for the detailed health report. None of them scans the data.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  *
- * @param gate while authentication is off, anybody may read the errors of the duties
+ * @param gate determines whether {@code /health} shows the error messages of background tasks, which it does only while
+ *     authentication is off
  */
 record HealthResource(
         Node node, MonitoringSources monitoring, ReportService reports, BackupTask backup, CallerAuthenticator gate) {
-    private static final Duration SHARD_PATIENCE = Duration.ofSeconds(1);
+    private static final Duration SHARD_TIMEOUT = Duration.ofSeconds(1);
 
     List<Route> routes() {
         return List.of(
@@ -47,8 +48,8 @@ record HealthResource(
     }
 
     /**
-     * Any response will do. A supervisor restarts a server that does not respond, and must not restart one that is
-     * recovering. Clients find the leader among their addresses by the name in this response.
+     * Serves the liveness probe, which always succeeds, so that a supervisor does not restart a server that is
+     * recovering. A response header names this node, which lets clients find the leader among their addresses.
      */
     private void live(Context ctx) {
         if (!HttpArguments.isPlainProbe(ctx)) {
@@ -72,7 +73,10 @@ record HealthResource(
         HttpReplies.success(ctx, json -> json.writeStringField("status", "ready"));
     }
 
-    /** For a load balancer, which should keep sending reads to a server that only refuses writes. */
+    /**
+     * Serves the probe that succeeds while reads are possible. It lets a load balancer keep sending reads to a server
+     * that only rejects writes.
+     */
     private void readable(Context ctx) {
         String cause = node.unreadable();
         if (!cause.isEmpty()) {
@@ -88,9 +92,9 @@ record HealthResource(
     }
 
     private void health(Context ctx) {
-        LedgerStatusReport survey = reports.survey(monitoring.metrics().stats(), SHARD_PATIENCE);
+        LedgerStatusReport survey = reports.survey(monitoring.metrics().stats(), SHARD_TIMEOUT);
         Stats stats = survey.stats();
-        ReportService.DutyReport report = reports.duties(survey, SHARD_PATIENCE);
+        ReportService.DutyReport report = reports.duties(survey, SHARD_TIMEOUT);
         List<NodeDuties.Located> duties = report.duties().stream()
                 .map(duty -> gate.enabled() ? duty.withoutError() : duty)
                 .toList();
@@ -146,10 +150,13 @@ record HealthResource(
         }));
     }
 
-    /** The duties of {@code /health} with their errors, which may name tables, keys, files and other machines. */
+    /**
+     * Lists the background tasks as {@code /health} does, but always with their error messages, which may name tables,
+     * keys, files and other machines.
+     */
     private void duties(Context ctx) throws IOException {
-        LedgerStatusReport survey = reports.survey(node.stats(), SHARD_PATIENCE);
-        List<NodeDuties.Located> duties = reports.duties(survey, SHARD_PATIENCE).duties();
+        LedgerStatusReport survey = reports.survey(node.stats(), SHARD_TIMEOUT);
+        List<NodeDuties.Located> duties = reports.duties(survey, SHARD_TIMEOUT).duties();
         HttpReplies.success(ctx, json -> write(json, duties));
     }
 
@@ -177,7 +184,10 @@ record HealthResource(
         json.writeEndArray();
     }
 
-    /** A duty with a problem makes the server degraded. It stays ready: a restart or another member would not help. */
+    /**
+     * Downgrades a healthy status to degraded if a background task has a problem. The server stays ready, because
+     * neither a restart nor another member would help.
+     */
     private static NodeStatus withDuties(NodeStatus status, List<NodeDuties.Located> duties) {
         return duties.stream()
                 .map(NodeDuties.Located::problem)
@@ -188,7 +198,7 @@ record HealthResource(
                 .orElse(status);
     }
 
-    /** A server is not healthy while an anchor knows another history. */
+    /** Downgrades a healthy status to degraded if an anchor has accepted a conflicting history. */
     private NodeStatus withAlarm(NodeStatus status) {
         String alarm = monitoring.anchors().alarm();
         return alarm.isEmpty() || !status.healthy() ? status : new NodeStatus(status.state(), alarm);

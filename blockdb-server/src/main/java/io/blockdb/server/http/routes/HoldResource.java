@@ -21,9 +21,9 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Lists, places and releases legal holds.
+ * The routes that list, place and release legal holds.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record HoldResource(LedgerResolver targets, SnapshotRead reading) {
     List<Route> routes() {

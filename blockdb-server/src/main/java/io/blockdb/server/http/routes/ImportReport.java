@@ -16,12 +16,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The importer of one pass over a file, and what the answer says about that pass.
+ * Holds the {@link Importer} for one pass over a file, either the dry run or the real import, and collects that pass's
+ * results for the response.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class ImportReport {
-    /** So many lines that fail are shown, and as many that are skipped. */
+    /** The maximum number of lines that the response shows for each outcome, such as failed or skipped. */
     private static final int SHOWN_MAX = 100;
 
     private final ImportLayout layout;
@@ -50,7 +51,10 @@ final class ImportReport {
         return importer;
     }
 
-    /** Notes what a dry run has found out beside the outcomes of the lines. */
+    /**
+     * Records a dry run's overall findings: how many existing keys would get a new revision, and what could not be
+     * checked.
+     */
     void forecast(DryRunTarget dryRun) {
         replacing = dryRun.replacing();
         gaps = dryRun.gaps();
@@ -60,7 +64,7 @@ final class ImportReport {
         return importer.failed();
     }
 
-    /** The first line that fails, and why. There must be one. */
+    /** Returns a message with the first failed line and the reason. At least one line must have failed. */
     String firstFailure() {
         Outcome first = shown.stream()
                 .filter(each -> each.action().equals("fail"))

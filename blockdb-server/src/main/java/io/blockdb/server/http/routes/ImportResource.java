@@ -34,29 +34,34 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Imports a file as the command line does. The whole file is rehearsed first, so one that is refused changes nothing.
+ * The route that imports an uploaded file, as the command line does. It makes a dry run of the whole file first, so
+ * that a rejected file changes nothing.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  *
- * @param timeout how long the rehearsal may take
+ * @param timeout how long the dry run may take
  */
 record ImportResource(ReportService reports, ServerConfig config, Duration timeout) {
     private static final int FILE_BYTES_MAX = 8 << 20;
     private static final int NAME_LENGTH_MAX = 255;
 
-    /** Each field of a key can be as long as a row. */
+    /**
+     * The maximum number of fields in a key template. It bounds the size of a key, because each field can be as long as
+     * a row.
+     */
     private static final int KEY_FIELDS_MAX = 16;
 
-    /** The rows of a footer are held back until the file ends. */
+    /** The maximum number of footer rows to skip. That many rows are buffered until the file ends. */
     private static final int FOOTER_ROWS_MAX = 100;
 
     /**
-     * The buffers, a batch, one stored value and the remembered keys take as much memory as a body of this length. An
-     * import asks for no more later, so it is not refused halfway.
+     * An import's working memory, expressed as the length in bytes of a body that would use as much. It covers the
+     * buffers, a batch, one stored value and the remembered keys. All of it is reserved in advance, so that an import
+     * is not rejected halfway.
      */
     private static final int WORK_AS_BODY = 8 << 20;
 
-    /** A web page cannot send any of these without asking the server first. */
+    /** The accepted media types. A web page cannot send any of them without a CORS preflight. */
     private static final Set<String> TYPES = Set.of(
             "application/octet-stream",
             "application/json",
@@ -111,7 +116,7 @@ record ImportResource(ReportService reports, ServerConfig config, Duration timeo
         FileOptions options = options(ctx);
         String name = name(ctx.queryParam("file"));
         LedgerResolver.store(ctx).check(table, true);
-        byte[] file = unpacked(ctx);
+        byte[] file = decompressed(ctx);
         RequestMemory.of(ctx).countBodyAs((long) file.length + WORK_AS_BODY);
 
         BooleanSupplier retrySafe = () -> dryRun;
@@ -120,13 +125,13 @@ record ImportResource(ReportService reports, ServerConfig config, Duration timeo
         GuardedImportDatabase db =
                 new GuardedImportDatabase(HttpArguments.guard(ctx), HttpArguments.onBehalfOf(ctx), reports);
         FileImport job = new FileImport(db, config, name, file, options, table, skipUnchanged);
-        ImportReport rehearsed = job.dryRun(new Deadline(timeout));
-        if (!dryRun && !skipFailed && rehearsed.failed() > 0) {
-            throw HttpProblem.invalid(CountFormat.format(rehearsed.failed(), "line")
+        ImportReport dryRunReport = job.dryRun(new Deadline(timeout));
+        if (!dryRun && !skipFailed && dryRunReport.failed() > 0) {
+            throw HttpProblem.invalid(CountFormat.format(dryRunReport.failed(), "line")
                     + " would fail, so nothing was written; skip_failed=true writes the others. The first is "
-                    + rehearsed.firstFailure());
+                    + dryRunReport.firstFailure());
         }
-        ImportReport report = dryRun ? rehearsed : job.write();
+        ImportReport report = dryRun ? dryRunReport : job.write();
         if (!dryRun) {
             RequestMemory.of(ctx).markWritten();
         }
@@ -136,21 +141,24 @@ record ImportResource(ReportService reports, ServerConfig config, Duration timeo
         });
     }
 
-    private byte[] unpacked(Context ctx) {
+    private byte[] decompressed(Context ctx) {
         byte[] text;
         try {
             text = IngestBody.text(ctx, bytesMax());
         } catch (HttpProblem problem) {
             throw problem.kind() == HttpProblem.Kind.TOO_LARGE ? tooLong() : problem;
         }
-        // The reader would unpack it without a limit.
+        // The file reader would decompress a second layer of gzip without a size limit.
         if (text.length > 1 && text[0] == 0x1f && text[1] == (byte) 0x8b) {
             throw HttpProblem.invalid("the file is compressed twice: unpack it first");
         }
         return text;
     }
 
-    /** The name without {@code .gz}, because the body is unpacked before it is read. */
+    /**
+     * Returns the file name without a {@code .gz} suffix, because the body has already been decompressed. A missing
+     * name gives a placeholder.
+     */
     private static String name(@Nullable String given) {
         if (given != null && given.length() > NAME_LENGTH_MAX) {
             throw HttpProblem.invalid("file must be a name of at most " + NAME_LENGTH_MAX + " characters");

@@ -21,9 +21,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Lists, declares and deletes indexes.
+ * The routes that list, create and delete secondary indexes.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record IndexResource(LedgerResolver targets, SnapshotRead reading, ReportService reports) {
     List<Route> routes() {

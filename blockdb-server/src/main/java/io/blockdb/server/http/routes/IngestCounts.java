@@ -5,9 +5,13 @@ import java.io.IOException;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * What became of the events that were not refused.
+ * Counts the outcomes of an ingest request's accepted events.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
+ *
+ * @param written the events that were written
+ * @param existing the events that changed nothing, such as duplicates
+ * @param erased the events that were skipped because their stored value has been erased
  */
 record IngestCounts(AtomicInteger written, AtomicInteger existing, AtomicInteger erased) {
     IngestCounts() {

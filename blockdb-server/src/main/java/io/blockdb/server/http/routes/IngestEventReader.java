@@ -34,29 +34,43 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the events of one body. Valid JSON is split as an import splits it. Other text is read line by line, so that a
- * bad line never affects its neighbours. A damaged array has no lines that can be trusted, and is refused as a whole.
+ * Parses the body of an ingest request into events. Valid JSON is split into objects as in an import. Anything else is
+ * parsed line by line, so that a bad line never affects its neighbours. A malformed array or multi-line object has no
+ * reliable line boundaries, and is rejected as a whole.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class IngestEventReader {
-    /** The most events of a request. A chunk of a shipper can have more than fit into one batch. */
+    /**
+     * The maximum number of events in a request. It is independent of the batch limit, because a log shipper can send
+     * more events at once than fit in one batch.
+     */
     static final int EVENTS_MAX = 50_000;
 
-    /** What an event takes beside its key and its text, as a length of a body. */
+    /**
+     * The memory overhead of an event beyond its key and text, in the bytes of body length that
+     * {@link RequestMemory#countBodyAs} takes.
+     */
     private static final int EVENT_BYTES = 64;
 
     /**
-     * The parser keeps an event's names to find duplicates. As a length of a body, they take this multiple of its text.
+     * The memory for an event's field names, which the parser keeps to detect duplicates. It is counted as extra body
+     * length of this many times the event's length.
      */
     private static final int NAMES_FACTOR = 3;
 
-    /** The same for the most names that {@link ObjectParser#BOUNDED} accepts. */
+    /**
+     * The upper limit on the body length that is counted for field names. It covers as many names as
+     * {@link ObjectParser#BOUNDED} accepts.
+     */
     private static final int NAMES_BYTES_MAX = 1_250_000;
 
     private static final int HEAD_LENGTH = 256;
 
-    /** Skips strings, so the limit on their length only keeps names and numbers short. */
+    /**
+     * Creates parsers that only check syntax. They skip string values, so the string length limit bounds only names and
+     * numbers.
+     */
     private static final JsonFactory SYNTAX = JsonFactory.builder()
             .enable(JsonReadFeature.ALLOW_RS_CONTROL_CHAR)
             .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
@@ -65,10 +79,13 @@ final class IngestEventReader {
                     .build())
             .build();
 
-    /** The beginning of an array of objects, or of an object over several lines. */
+    /**
+     * Matches the start of a single JSON document, as opposed to JSON lines: an array of objects, or an object that
+     * spans several lines.
+     */
     private static final Pattern DOCUMENT = Pattern.compile("\\s*(\\[\\s*\\{|\\{\\s*\\n\\s*\")");
 
-    /** What Debezium sends after a delete, without and with its envelope. */
+    /** Matches the tombstone that Debezium sends after a delete, with or without its envelope. */
     private static final Pattern TOMBSTONE =
             Pattern.compile("null|\\{\\s*\"schema\"\\s*:\\s*null\\s*,\\s*\"payload\"\\s*:\\s*null\\s*}");
 
@@ -79,13 +96,18 @@ final class IngestEventReader {
     private final boolean debezium;
     private final ServerConfig config;
     private final RequestMemory memory;
-    private final RejectedEvents refusals;
+    private final RejectedEvents rejected;
     private final List<IngestEvent> events = new ArrayList<>();
     private int count;
     private int tombstones;
-    private long bytes;
+    private long retainedBytes;
 
-    /** @param array the field of each object that has the events; null if the objects are the events */
+    /**
+     * Creates a reader for one request body.
+     *
+     * @param array the field of each top-level object that contains the events; null if those objects are themselves
+     *     the events
+     */
     IngestEventReader(
             byte[] body,
             TableName table,
@@ -94,7 +116,7 @@ final class IngestEventReader {
             boolean debezium,
             ServerConfig config,
             RequestMemory memory,
-            RejectedEvents refusals) {
+            RejectedEvents rejected) {
         this.body = body;
         this.table = table;
         this.keys = new KeyFields(ObjectParser.BOUNDED, key, null);
@@ -102,12 +124,12 @@ final class IngestEventReader {
         this.debezium = debezium;
         this.config = config;
         this.memory = memory;
-        this.refusals = refusals;
+        this.rejected = rejected;
     }
 
-    /** The good events in their order. The others go to the refusals. */
+    /** Returns the valid events in order, and passes the invalid ones to {@link RejectedEvents}. */
     List<IngestEvent> read() throws IOException {
-        int from = afterMark(0);
+        int from = skipByteOrderMark(0);
         try {
             readValid(from, body.length, 1);
         } catch (JsonProcessingException e) {
@@ -116,7 +138,7 @@ final class IngestEventReader {
                     && !hasEventLine(from)) {
                 count++;
                 int line = e.getLocation() == null ? 1 : e.getLocation().getLineNr();
-                refuse(new IngestEvent.BodyPosition(line, line), from, body.length, invalid(ObjectParser.problem(e)));
+                reject(new IngestEvent.BodyPosition(line, line), from, body.length, invalid(ObjectParser.problem(e)));
             } else {
                 readLines();
             }
@@ -124,7 +146,10 @@ final class IngestEventReader {
         return events;
     }
 
-    /** Whether a later line is an object that does not continue the text before it. Then the body has JSON lines. */
+    /**
+     * Returns whether a line after the first looks like a whole JSON object that does not continue the preceding text.
+     * If so, the body is treated as JSON lines.
+     */
     private boolean hasEventLine(int from) {
         int last = ',';
         boolean begun = false;
@@ -137,38 +162,38 @@ final class IngestEventReader {
         return begun && last == '}';
     }
 
-    /** How many events the body has, good or bad. */
+    /** Returns the number of events read, including invalid ones and tombstones. */
     int count() {
         return count;
     }
 
-    /** How many events were null, or heartbeats and messages of Debezium. */
+    /** Returns the number of ignored events: nulls (tombstones), and Debezium's heartbeats and messages. */
     int tombstones() {
         return tombstones;
     }
 
     private void readLines() throws IOException {
-        for (int from = 0, line = 1, filled = 0; from < body.length; line++) {
-            from = afterMark(from);
+        for (int from = 0, line = 1, nonEmptyLines = 0; from < body.length; line++) {
+            from = skipByteOrderMark(from);
             int end = from;
             while (end < body.length && body[end] != '\n') {
                 end++;
             }
-            int to = beforeBlanks(from, end);
+            int to = trimEnd(from, end);
             if (to > from) {
-                checkCount(++filled);
+                checkCount(++nonEmptyLines);
                 try {
                     readValid(from, to, line);
                 } catch (JsonProcessingException e) {
-                    refuse(next(line), from, to, invalid(ObjectParser.problem(e)));
+                    reject(next(line), from, to, invalid(ObjectParser.problem(e)));
                 }
             }
             from = end + 1;
         }
     }
 
-    /** The end of a text without the blanks after it. */
-    private int beforeBlanks(int from, int end) {
+    /** Returns the exclusive end of a range of the body, after trimming trailing spaces, tabs and carriage returns. */
+    private int trimEnd(int from, int end) {
         int to = end;
         while (to > from && (body[to - 1] == '\r' || body[to - 1] == ' ' || body[to - 1] == '\t')) {
             to--;
@@ -176,8 +201,8 @@ final class IngestEventReader {
         return to;
     }
 
-    /** Skips a byte-order mark. */
-    private int afterMark(int at) {
+    /** Returns the offset after a UTF-8 byte-order mark at {@code at}, or {@code at} if there is none. */
+    private int skipByteOrderMark(int at) {
         boolean marked = at + 2 < body.length
                 && body[at] == (byte) 0xef
                 && body[at + 1] == (byte) 0xbb
@@ -185,7 +210,11 @@ final class IngestEventReader {
         return marked ? at + 3 : at;
     }
 
-    /** @throws JsonProcessingException if this part of the body is not valid JSON. Then nothing of it was read */
+    /**
+     * Reads the events in a range of the body, after checking the syntax of the whole range.
+     *
+     * @throws JsonProcessingException if the range is not valid JSON; none of its events has then been read
+     */
     private void readValid(int from, int to, int firstLine) throws IOException {
         try (JsonParser parser =
                 SYNTAX.createParser(new InputStreamReader(new ByteArrayInputStream(body, from, to - from), UTF_8))) {
@@ -210,7 +239,7 @@ final class IngestEventReader {
         try (InputStream envelope = new EnvelopeInput(new ByteArrayInputStream(body, from, length), field)) {
             envelope.readNBytes(inside, 0, length);
         } catch (EnvelopeInput.MissingArrayException e) {
-            refuse(next(line), from, from + length, invalid(e.reason() + hint(from, from + length)));
+            reject(next(line), from, from + length, invalid(e.reason() + hint(from, from + length)));
             return;
         }
         try (JsonInput objects = new JsonInput(inside, 0, length)) {
@@ -220,7 +249,10 @@ final class IngestEventReader {
         }
     }
 
-    /** Suggests the parameter for an object that may be an envelope. */
+    /**
+     * Returns an error message suffix that suggests the parameter {@code array}, if an object appears to wrap an array
+     * of events. Otherwise returns an empty string.
+     */
     private String hint(int from, int to) throws IOException {
         String field = EnvelopeInput.likelyArray(
                 new InputStreamReader(new ByteArrayInputStream(body, from, to - from), UTF_8));
@@ -229,16 +261,20 @@ final class IngestEventReader {
                 : InputSanitizer.message("; if the events are in '" + field + "', add array=" + field + " to the URL");
     }
 
-    /** @param offset where the input begins in the body */
-    private void readEvent(JsonInput objects, int offset, IngestEvent.BodyPosition place) throws IOException {
+    /**
+     * Parses the current object as an event, and either accepts it, rejects it or counts it as a tombstone.
+     *
+     * @param offset the offset in the body to which the positions of {@code objects} are relative
+     */
+    private void readEvent(JsonInput objects, int offset, IngestEvent.BodyPosition position) throws IOException {
         int from = offset + (int) objects.start();
-        int to = beforeBlanks(from, from + objects.length());
+        int to = trimEnd(from, from + objects.length());
         memory.countBodyAs(body.length + Math.min((long) NAMES_FACTOR * (to - from), NAMES_BYTES_MAX));
         IngestEvent event;
         try {
             checkSize("the event", to - from, config.get(LimitSettings.VALUE_SIZE), "value_size");
             String text = objects.text().strip();
-            event = TOMBSTONE.matcher(text).matches() ? null : parse(place, text);
+            event = TOMBSTONE.matcher(text).matches() ? null : parse(position, text);
             if (event == null) {
                 tombstones++;
                 return;
@@ -246,8 +282,8 @@ final class IngestEventReader {
             checkSize("the event with its key", event.size(), config.get(LimitSettings.BATCH_SIZE), "batch_size");
         } catch (InputException | HttpProblem e) {
             HttpProblem problem = e instanceof HttpProblem known ? known : invalid(String.valueOf(e.getMessage()));
-            refuse(
-                    place,
+            reject(
+                    position,
                     from,
                     to,
                     array == null && !debezium
@@ -255,21 +291,21 @@ final class IngestEventReader {
                             : problem);
             return;
         }
-        take(event.size());
+        countRetained(event.size());
         events.add(event);
     }
 
-    /** Returns null for a heartbeat or a message. */
-    private @Nullable IngestEvent parse(IngestEvent.BodyPosition place, String text) throws IOException {
+    /** Converts an event's JSON text to the write that stores it. Returns null for a Debezium heartbeat or message. */
+    private @Nullable IngestEvent parse(IngestEvent.BodyPosition position, String text) throws IOException {
         if (!debezium) {
-            return new IngestEvent(place, put(keys.key(place.line(), text), text), null);
+            return new IngestEvent(position, put(keys.key(position.line(), text), text), null);
         }
         DebeziumEvent parsed = DebeziumEvent.parse(text);
         if (parsed == null) {
             return null;
         }
         IngestEvent event = new IngestEvent(
-                place, put(keys.key(place.line(), parsed.keyFields()), parsed.row()), parsed.position());
+                position, put(keys.key(position.line(), parsed.keyFields()), parsed.row()), parsed.position());
         checkSize(
                 "the key with its table and position",
                 event.id().length,
@@ -287,9 +323,9 @@ final class IngestEventReader {
                 0);
     }
 
-    private void refuse(IngestEvent.BodyPosition place, int from, int to, HttpProblem problem) {
-        refusals.add(place, ByteBuffer.wrap(body, from, to - from), problem);
-        take(to - from);
+    private void reject(IngestEvent.BodyPosition position, int from, int to, HttpProblem problem) {
+        rejected.add(position, ByteBuffer.wrap(body, from, to - from), problem);
+        countRetained(to - from);
     }
 
     private IngestEvent.BodyPosition next(int line) {
@@ -297,13 +333,16 @@ final class IngestEventReader {
         return new IngestEvent.BodyPosition(line, count);
     }
 
-    /** Counts what is kept of an event. A template can make that much more than the body has. */
-    private void take(int more) {
-        bytes += more;
-        if (bytes > config.get(LimitSettings.BODY_SIZE)) {
+    /**
+     * Counts the bytes retained for an event against the body size limit and the memory budget. With a key template,
+     * the total can far exceed the body's length.
+     */
+    private void countRetained(int more) {
+        retainedBytes += more;
+        if (retainedBytes > config.get(LimitSettings.BODY_SIZE)) {
             throw tooMuch("the events and their keys have more than " + config.get(LimitSettings.BODY_SIZE) + " bytes");
         }
-        memory.countBodyAs(bytes + (long) EVENT_BYTES * count);
+        memory.countBodyAs(retainedBytes + (long) EVENT_BYTES * count);
     }
 
     static void checkCount(int events) {

@@ -45,10 +45,10 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes events from log shippers. They repeat a request after 429 and 5xx, and drop it after any other 4xx. So a
- * failure that may pass never has such a status.
+ * The route that ingests events from log shippers and Debezium. Shippers retry a request after 429 and 5xx, and drop
+ * its events after any other 4xx. A transient failure must therefore never get one of those other statuses.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  *
  * @param answers runs the tasks that send the responses
  * @param timeout how long a request may take
@@ -66,41 +66,42 @@ record IngestResource(Executor answers, ServerConfig config, Duration timeout, M
         GuardedStore store = LedgerResolver.store(ctx).onBehalfOf(onBehalfOf);
         TableName table = NameValidator.clientTable(ctx.pathParam("table"));
         KeyTemplate key = template(ctx.queryParam("key"));
-        TableName aside = secondTable("refused", ctx.queryParam("refused"), table);
-        TableName seen = secondTable("debezium", ctx.queryParam("debezium"), table);
-        if (seen != null && aside != null) {
+        TableName rejectedTable = secondTable("refused", ctx.queryParam("refused"), table);
+        TableName deduplicationTable = secondTable("debezium", ctx.queryParam("debezium"), table);
+        if (deduplicationTable != null && rejectedTable != null) {
             throw HttpProblem.invalid(
                     "debezium cannot skip a bad event, because its row would stay wrong: remove refused");
         }
         store.check(table, true);
-        if (seen != null) {
+        if (deduplicationTable != null) {
             store.check(table, false);
-            store.check(seen, true);
-            store.check(seen, false);
+            store.check(deduplicationTable, true);
+            store.check(deduplicationTable, false);
         }
-        if (aside != null) {
-            store.check(aside, true);
+        if (rejectedTable != null) {
+            store.check(rejectedTable, true);
             if (store.hasUniqueIndex(table)) {
-                store.check(table, false); // The refused lines would show which values are taken.
+                store.check(table, false); // Rejections would reveal which values the unique index has.
             }
         }
         String author =
                 onBehalfOf.through(HttpArguments.guard(ctx).caller().id()).toString();
-        RejectedEvents refusals = new RejectedEvents(aside, table, author, seen == null, config);
+        RejectedEvents rejectedEvents =
+                new RejectedEvents(rejectedTable, table, author, deduplicationTable == null, config);
         IngestEventReader reader = new IngestEventReader(
                 IngestBody.text(ctx, config.get(LimitSettings.BODY_SIZE)),
                 table,
                 key,
                 ctx.queryParam("array"),
-                seen != null,
+                deduplicationTable != null,
                 config,
                 RequestMemory.of(ctx),
-                refusals);
+                rejectedEvents);
         List<IngestEvent> events = reader.read();
         int tombstones = reader.tombstones();
         int received = reader.count();
-        if (aside == null && seen == null) {
-            IngestWriter.checkKeys(events, refusals);
+        if (rejectedTable == null && deduplicationTable == null) {
+            IngestWriter.checkKeys(events, rejectedEvents);
         }
 
         BooleanSupplier always = () -> true;
@@ -111,18 +112,21 @@ record IngestResource(Executor answers, ServerConfig config, Duration timeout, M
         IngestCounts good = new IngestCounts();
         IngestCounts bad = new IngestCounts();
         CompletableFuture<@Nullable Void> done = Task.start(() -> {
-            if (seen != null) {
+            if (deduplicationTable != null) {
                 requireVersioned(store, table);
-                makeWriteOnce(store, List.of(seen));
+                makeWriteOnce(store, List.of(deduplicationTable));
                 Executor threads = HttpArguments.guard(ctx).threads();
-                return new DebeziumWriter(store, seen, threads, config, memory.forRequest(), deadline, good)
+                return new DebeziumWriter(
+                                store, deduplicationTable, threads, config, memory.forRequest(), deadline, good)
                         .run(events);
             }
-            if (!events.isEmpty() || !refusals.entries().isEmpty()) {
-                makeWriteOnce(store, aside == null ? List.of(table) : List.of(table, aside));
+            if (!events.isEmpty() || !rejectedEvents.entries().isEmpty()) {
+                makeWriteOnce(store, rejectedTable == null ? List.of(table) : List.of(table, rejectedTable));
             }
-            IngestWriter ofRefused = writer.apply(new RejectedEvents(null, table, author, false, config), bad);
-            return writer.apply(refusals, good).run(events).thenCompose(written -> ofRefused.run(refusals.entries()));
+            IngestWriter rejectedWriter = writer.apply(new RejectedEvents(null, table, author, false, config), bad);
+            return writer.apply(rejectedEvents, good)
+                    .run(events)
+                    .thenCompose(written -> rejectedWriter.run(rejectedEvents.entries()));
         });
         ctx.future(() -> (RequestBodyReader.cameLate(ctx)
                         ? done.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
@@ -133,7 +137,7 @@ record IngestResource(Executor answers, ServerConfig config, Duration timeout, M
                                 Task.cause(failure),
                                 good.written().get() + bad.written().get()));
                     }
-                    int outcomes = good.total() + tombstones + refusals.count();
+                    int outcomes = good.total() + tombstones + rejectedEvents.count();
                     if (outcomes != received) {
                         throw new IllegalStateException(
                                 "the counts do not add up: " + received + " events have " + outcomes + " outcomes");
@@ -142,13 +146,15 @@ record IngestResource(Executor answers, ServerConfig config, Duration timeout, M
                         json.writeStringField("table", table.toString());
                         good.write(json);
                         json.writeNumberField("tombstones", tombstones);
-                        refusals.write(json);
+                        rejectedEvents.write(json);
                     });
                     return ctx;
                 }));
     }
 
-    /** A text with a brace is a template, and any other the name of a field. */
+    /**
+     * Parses the parameter {@code key}. A string with a brace is a key template, and any other is the name of a field.
+     */
     private static KeyTemplate template(@Nullable String text) {
         if (text == null || text.isEmpty() || text.length() > TEMPLATE_LENGTH_MAX) {
             throw HttpProblem.invalid("key must be a field such as id, or a template such as {host}/{id}, of 1 to "
@@ -169,7 +175,10 @@ record IngestResource(Executor answers, ServerConfig config, Duration timeout, M
         return template;
     }
 
-    /** The table that a parameter names, or null. */
+    /**
+     * Parses a parameter that names an auxiliary table, which must differ from the events' table. Returns null if the
+     * parameter is absent.
+     */
     private static @Nullable TableName secondTable(String parameter, @Nullable String name, TableName table) {
         if (name == null) {
             return null;
@@ -186,7 +195,10 @@ record IngestResource(Executor answers, ServerConfig config, Duration timeout, M
         return second;
     }
 
-    /** The table is not created here, because its owner must decide whether it is erasable. */
+    /**
+     * Checks that the table for Debezium's rows exists and is versioned. The table is not created automatically,
+     * because its owner must decide whether it is erasable.
+     */
     private static void requireVersioned(GuardedStore store, TableName table) throws IOException {
         TableInfo known = existingTable(store, table);
         if (known == null || known.policy() != TablePolicy.VERSIONED) {
@@ -211,17 +223,17 @@ record IngestResource(Executor answers, ServerConfig config, Duration timeout, M
     }
 
     /**
-     * Makes sure that tables are write-once for good. A new one is created, because somebody could otherwise create it
-     * as versioned before the first event arrives.
+     * Ensures that the tables exist and are write-once. A missing table is created now, because another client could
+     * otherwise create it as versioned before the first event is written.
      */
     private static void makeWriteOnce(GuardedStore store, List<TableName> tables) throws IOException {
-        List<TableName> unknown = new ArrayList<>();
+        List<TableName> missing = new ArrayList<>();
         for (TableName table : tables) {
             if (!isWriteOnce(store, table)) {
-                unknown.add(table);
+                missing.add(table);
             }
         }
-        for (TableName table : unknown) {
+        for (TableName table : missing) {
             try {
                 store.createForWriter(new Operation.CreateTable(table, TablePolicy.WRITE_ONCE, false));
             } catch (RefusedException e) {
@@ -233,9 +245,10 @@ record IngestResource(Executor answers, ServerConfig config, Duration timeout, M
     }
 
     /**
-     * Whether a table exists, by its declaration or by its entries. Then its policy never changes.
+     * Returns true if a table exists as write-once, and false if it does not exist yet. A table exists once it is
+     * declared or has entries, and its policy never changes after that.
      *
-     * @throws HttpProblem if it is versioned
+     * @throws HttpProblem if the table is versioned
      */
     private static boolean isWriteOnce(GuardedStore store, TableName table) throws IOException {
         TableInfo known = existingTable(store, table);
@@ -249,7 +262,12 @@ record IngestResource(Executor answers, ServerConfig config, Duration timeout, M
         return known != null;
     }
 
-    /** @param written how many events were written before the failure */
+    /**
+     * Converts a failure to the error that makes a log shipper react correctly. Lock conflicts become a retryable 503,
+     * and after a partial write, the error never claims that nothing was written.
+     *
+     * @param written how many events were written before the failure
+     */
     private Throwable forShipper(Throwable failure, int written) {
         ErrorCode code = ErrorCode.of(failure);
         if (written > 0 && !(failure instanceof TimeoutException)) {
@@ -257,7 +275,7 @@ record IngestResource(Executor answers, ServerConfig config, Duration timeout, M
             String text = cause.text() + "; earlier batches of this request have written "
                     + CountFormat.format(written, "event");
             if (code.retrySafe() || code == ErrorCode.DISK_FULL) {
-                return new OutcomeUnknownException(text, failure); // These codes promise that nothing was written.
+                return new OutcomeUnknownException(text, failure); // These codes imply no writes.
             }
             HttpProblem problem = new HttpProblem(cause.kind(), text);
             cause.more().forEach(problem::with);

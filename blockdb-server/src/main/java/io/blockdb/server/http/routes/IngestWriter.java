@@ -28,56 +28,64 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes events to a write-once table, each one once. The table's rule decides, so nothing is remembered, and requests
- * may race. Most batches are new and are written at once. If the ledger refuses one, its events are compared with the
- * table, and those that are missing are written.
+ * Writes ingested events to a write-once table, exactly once each. The table's write-once policy detects duplicates, so
+ * no other state is needed, and concurrent requests are safe. A batch is first written optimistically, because most
+ * events are new. If the ledger rejects the batch, its events are compared with the table, and the missing ones are
+ * written.
  *
- * <p>Threading: one step at a time, each in any thread.
+ * <p>Threading: the asynchronous steps run one at a time, on any thread.
  */
 final class IngestWriter {
-    /** The refusals after which a comparison shows what is left to write. */
-    private static final Set<Reason> OVERTAKEN =
+    /**
+     * The rejection reasons that an earlier or concurrent write can cause. After one of these, the events are compared
+     * with the table to find those still missing.
+     */
+    private static final Set<Reason> ALREADY_WRITTEN_REASONS =
             EnumSet.of(Reason.DUPLICATE_KEY, Reason.PARTLY_STORED, Reason.ERASED, Reason.TABLE_CHANGED);
 
     private final GuardedStore store;
-    private final Executor answers;
+    private final Executor responseExecutor;
     private final ServerConfig config;
     private final MemoryBudget.Account memory;
     private final Deadline deadline;
-    private final RejectedEvents refusals;
+    private final RejectedEvents rejected;
     private final IngestCounts counts;
 
-    /** @param memory holds the stored value that is being compared */
+    /**
+     * Creates a writer for one request.
+     *
+     * @param memory accounts for the stored value that is being compared
+     */
     IngestWriter(
             GuardedStore store,
-            Executor answers,
+            Executor responseExecutor,
             ServerConfig config,
             MemoryBudget.Account memory,
             Deadline deadline,
-            RejectedEvents refusals,
+            RejectedEvents rejected,
             IngestCounts counts) {
         this.store = store;
-        this.answers = answers;
+        this.responseExecutor = responseExecutor;
         this.config = config;
         this.memory = memory;
         this.deadline = deadline;
-        this.refusals = refusals;
+        this.rejected = rejected;
         this.counts = counts;
     }
 
-    /** Refuses the first event whose key an earlier, different event has. */
-    static void checkKeys(List<IngestEvent> events, RejectedEvents refusals) {
+    /** Rejects events that have the same key as an earlier event of the request, but a different value. */
+    static void checkKeys(List<IngestEvent> events, RejectedEvents rejected) {
         Map<ByteBuffer, IngestEvent> first = new HashMap<>();
         for (IngestEvent event : events) {
             IngestEvent earlier = first.putIfAbsent(ByteBuffer.wrap(event.put().key()), event);
             if (earlier != null
                     && !Arrays.equals(earlier.put().value(), event.put().value())) {
-                refuse(refusals, event, taken(event, "belongs to another event, at " + earlier.place()));
+                reject(rejected, event, keyConflict(event, "belongs to another event, at " + earlier.place()));
             }
         }
     }
 
-    /** Completes once each event is durable or was refused. */
+    /** Writes the events. The future completes once each event is durable or has been rejected. */
     CompletableFuture<@Nullable Void> run(List<IngestEvent> events) {
         return write(events, false);
     }
@@ -89,21 +97,25 @@ final class IngestWriter {
         deadline.run();
         List<IngestEvent> now = new ArrayList<>();
         List<IngestEvent> later = new ArrayList<>();
-        divide(events, now, later);
+        partition(events, now, later);
         if (!compared && !later.isEmpty()) {
-            return compare(events); // A taken key in a later batch must be found before the first one is written.
+            return compare(events); // Find key conflicts in later batches before writing the first one.
         }
         WriteBatch batch = new WriteBatch();
         now.forEach(event ->
                 batch.put(event.put().table(), event.put().key(), event.put().value()));
-        CompletableFuture<WriteResult> write = store.write(batch, answers);
+        CompletableFuture<WriteResult> write = store.write(batch, responseExecutor);
         return write.handle((done, failure) -> Optional.ofNullable(failure))
-                .thenCompose(failure ->
-                        failure.isEmpty() ? written(write.join(), events, later) : refused(failure.get(), now, later));
+                .thenCompose(failure -> failure.isEmpty()
+                        ? onWritten(write.join(), events, later)
+                        : onFailure(failure.get(), now, later));
     }
 
-    /** Finds the events of the next batch. It has each key once, and is within the limits. */
-    private void divide(List<IngestEvent> events, List<IngestEvent> now, List<IngestEvent> later) {
+    /**
+     * Partitions events into the next batch ({@code now}) and the remainder ({@code later}). The batch has distinct
+     * keys, and is within the size limits.
+     */
+    private void partition(List<IngestEvent> events, List<IngestEvent> now, List<IngestEvent> later) {
         Set<ByteBuffer> keys = new HashSet<>();
         long bytes = 0;
         for (IngestEvent event : events) {
@@ -114,7 +126,7 @@ final class IngestWriter {
         }
     }
 
-    private CompletableFuture<@Nullable Void> written(
+    private CompletableFuture<@Nullable Void> onWritten(
             WriteResult done, List<IngestEvent> events, List<IngestEvent> later) {
         if (!done.commit().existing()) {
             counts.written().addAndGet(events.size() - later.size());
@@ -124,22 +136,22 @@ final class IngestWriter {
         return compare(later);
     }
 
-    private CompletableFuture<@Nullable Void> refused(
+    private CompletableFuture<@Nullable Void> onFailure(
             Throwable failure, List<IngestEvent> batch, List<IngestEvent> later) {
-        if (!(Task.cause(failure) instanceof RefusedException refusal)) {
+        if (!(Task.cause(failure) instanceof RefusedException rejection)) {
             return CompletableFuture.failedFuture(failure);
         }
-        Set<Integer> named = Set.of();
-        if (!OVERTAKEN.contains(refusal.reason())) {
-            if (refusal.operations().isEmpty() || refusal.reason() == Reason.NO_SUCH_TABLE) {
+        Set<Integer> violating = Set.of();
+        if (!ALREADY_WRITTEN_REASONS.contains(rejection.reason())) {
+            if (rejection.operations().isEmpty() || rejection.reason() == Reason.NO_SUCH_TABLE) {
                 return CompletableFuture.failedFuture(failure);
             }
-            named = new HashSet<>(refusal.operations());
+            violating = new HashSet<>(rejection.operations());
         }
         List<IngestEvent> rest = new ArrayList<>();
         for (int i = 0; i < batch.size(); i++) {
-            if (named.contains(i)) {
-                refuse(refusals, batch.get(i), broken(refusal, i));
+            if (violating.contains(i)) {
+                reject(rejected, batch.get(i), violation(rejection, i));
             } else {
                 rest.add(batch.get(i));
             }
@@ -149,37 +161,40 @@ final class IngestWriter {
     }
 
     /**
-     * The problem of an event that a rule or a unique index refuses. For an index, the engine describes only the first
-     * one.
+     * Returns the error for an event that violates a constraint or a unique index. For an index, the engine's message
+     * describes only the first violation, so later events get a generic message.
      */
-    private static HttpProblem broken(RefusedException refusal, int operation) {
+    private static HttpProblem violation(RefusedException rejection, int operation) {
         return new HttpProblem(
-                        ErrorCode.of(refusal) == ErrorCode.INVALID
+                        ErrorCode.of(rejection) == ErrorCode.INVALID
                                 ? HttpProblem.Kind.INVALID_REQUEST
                                 : HttpProblem.Kind.CONFLICT,
-                        refusal.reason() == Reason.RULE_VIOLATED
-                                        || refusal.operations().get(0) == operation
-                                ? InputSanitizer.message(String.valueOf(refusal.getMessage()))
+                        rejection.reason() == Reason.RULE_VIOLATED
+                                        || rejection.operations().get(0) == operation
+                                ? InputSanitizer.message(String.valueOf(rejection.getMessage()))
                                 : "a unique index already has a value of this event")
-                .with("reason", refusal.reason().name());
+                .with("reason", rejection.reason().name());
     }
 
     private CompletableFuture<@Nullable Void> compare(List<IngestEvent> events) {
         if (events.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        return store.compare(events.stream().map(IngestEvent::put).toList(), this::hold, deadline)
+        return store.compare(events.stream().map(IngestEvent::put).toList(), this::reserveValue, deadline)
                 .whenComplete((stored, failure) -> memory.close())
                 .thenCompose(stored -> write(missing(events, stored), true));
     }
 
-    /** Counts a stored value in place of the one before it. */
-    private void hold(int length) {
+    /** Reserves memory for a stored value that is about to be read, releasing that of the previous value. */
+    private void reserveValue(int length) {
         memory.close();
         memory.take(length, "a stored event");
     }
 
-    /** Counts or refuses the events whose keys are taken, and returns the others. */
+    /**
+     * Returns the events whose keys are not in the table yet. The others are counted as existing or erased, or rejected
+     * as conflicts.
+     */
     private List<IngestEvent> missing(List<IngestEvent> events, List<GuardedStore.ValueComparison> stored) {
         List<IngestEvent> missing = new ArrayList<>();
         for (int i = 0; i < events.size(); i++) {
@@ -188,25 +203,25 @@ final class IngestWriter {
                 case NOTHING -> missing.add(event);
                 case SAME -> counts.existing().incrementAndGet();
                 case ERASED -> counts.erased().incrementAndGet();
-                case OTHER -> refuse(refusals, event, taken(event, "already exists with another event"));
+                case OTHER -> reject(rejected, event, keyConflict(event, "already exists with another event"));
                 case HIDDEN ->
-                    refuse(
-                            refusals,
+                    reject(
+                            rejected,
                             event,
-                            taken(event, "was written by another principal, and you lack permission to read it"));
+                            keyConflict(event, "was written by another principal, and you lack permission to read it"));
             }
         }
         return missing;
     }
 
-    private static HttpProblem taken(IngestEvent event, String how) {
+    private static HttpProblem keyConflict(IngestEvent event, String how) {
         return new HttpProblem(
                 HttpProblem.Kind.DUPLICATE_KEY,
                 "the key '" + InputSanitizer.key(event.put().key()) + "' " + how
                         + "; give each event a key of its own");
     }
 
-    private static void refuse(RejectedEvents refusals, IngestEvent event, HttpProblem why) {
-        refusals.add(event.place(), ByteBuffer.wrap(event.put().value()), why);
+    private static void reject(RejectedEvents rejected, IngestEvent event, HttpProblem why) {
+        rejected.add(event.place(), ByteBuffer.wrap(event.put().value()), why);
     }
 }

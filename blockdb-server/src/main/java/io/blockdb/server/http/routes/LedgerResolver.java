@@ -19,15 +19,16 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Finds the ledger that a request is about. If another member holds it, the request is passed on to that member.
+ * Determines which ledger (shard) a request addresses. If this member has no replica of that ledger, it forwards the
+ * request to a member that has one.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class LedgerResolver {
     private final LedgerRequestForwarder holders;
     private final HttpForwarder forwarder;
 
-    /** Answers a request on a member that holds its ledger. */
+    /** A route handler that runs on a member with a replica of the request's ledger. */
     @FunctionalInterface
     interface Action {
         void on(Context ctx, LedgerTarget target) throws IOException;
@@ -38,12 +39,15 @@ final class LedgerResolver {
         this.forwarder = forwarder;
     }
 
-    /** For a request about the ledger that the query names, or the first one. */
+    /**
+     * Returns a handler that runs {@code action} on the ledger that the query parameter {@code ledger} names, or on the
+     * first ledger by default.
+     */
     Handler ledger(Action action) {
         return ctx -> run(ctx, new LedgerTarget(HttpArguments.guard(ctx), named(ctx), false), action);
     }
 
-    /** For a request about the ledger that the path names. */
+    /** Returns a handler that runs {@code action} on the ledger that the path parameter {@code ledger_id} names. */
     Handler ledgerOfPath(Action action) {
         return ctx -> run(
                 ctx,
@@ -51,7 +55,10 @@ final class LedgerResolver {
                 action);
     }
 
-    /** For a request about all ledgers, unless the query names one. Each ledger has system tables of its own. */
+    /**
+     * Returns a handler that runs {@code action} on all ledgers, unless the query names one. A request for a system
+     * table always addresses a single ledger, because each ledger has its own system tables.
+     */
     Handler all(Action action) {
         return ctx -> run(
                 ctx,
@@ -63,12 +70,15 @@ final class LedgerResolver {
                 action);
     }
 
-    /** For a request about the key in the path. */
+    /** Returns a handler that runs {@code action} on the ledger that contains the key in the request's path. */
     Handler key(Action action) {
         return ctx -> key(ctx, HttpArguments.table(ctx), HttpArguments.key(ctx, HttpArguments.encoding(ctx)), action);
     }
 
-    /** Answers a request about a key. */
+    /**
+     * Runs {@code action} on the ledger that contains a key. For a system table, that is the ledger named in the query,
+     * or the first one.
+     */
     void key(Context ctx, TableName table, byte[] key, Action action) throws IOException {
         AccessGuard guard = HttpArguments.guard(ctx);
         int named = named(ctx);
@@ -82,16 +92,20 @@ final class LedgerResolver {
     }
 
     /**
-     * The shard whose ledger the query names, or 0 if it names none.
+     * Returns the shard of the ledger that the query parameter {@code ledger} names, or 0 if the parameter is absent.
      *
-     * @throws HttpProblem if it names a ledger of another server or cluster
+     * @throws HttpProblem if the ledger does not belong to this server or cluster
      */
     static int named(Context ctx) throws IOException {
         String ledger = ctx.queryParam("ledger");
         return ledger == null ? 0 : shardOf(ctx, ledger);
     }
 
-    /** The shard of a ledger, as {@link #named}. */
+    /**
+     * Returns the shard number for a ledger id.
+     *
+     * @throws HttpProblem if the ledger does not belong to this server or cluster
+     */
     static int shardOf(Context ctx, String ledger) throws IOException {
         List<String> ids = HttpArguments.guard(ctx).store().ledgers();
         if (!ids.contains(ledger)) {
@@ -104,7 +118,10 @@ final class LedgerResolver {
         return ids.indexOf(ledger);
     }
 
-    /** All keys, for a write. The query may name a ledger, to make sure that it reaches the right database. */
+    /**
+     * Returns the store of all shards, restricted to the caller's permissions, for a write. If the query names a
+     * ledger, this checks that the ledger exists here, which lets a client ensure that it writes to the right database.
+     */
     static GuardedStore store(Context ctx) throws IOException {
         int unused = named(ctx);
         return HttpArguments.guard(ctx).store();
@@ -116,7 +133,11 @@ final class LedgerResolver {
                 .with("reason", "NO_SUCH_LEDGER");
     }
 
-    /** A request is passed on once at most. The other member knows the caller's rights less well than this one. */
+    /**
+     * Runs {@code action} locally, or forwards the request to a member that has the shard. A request is forwarded at
+     * most once. The caller's permissions are confirmed before forwarding, because the other member does not see the
+     * credentials.
+     */
     private void run(Context ctx, LedgerTarget target, Action action) throws IOException {
         if (target.shard() == 0 || holders.isHere(target.shard()) || HttpForwarder.principal(ctx) != null) {
             action.on(ctx, target);

@@ -30,10 +30,10 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Serves proofs: receipts, checkpoints, consistency proofs, keys, and the bundles of transactions. LEDGER.md defines
- * their formats. They can be checked without the server.
+ * The routes that serve proofs: receipts, checkpoints, consistency proofs, public keys, and the receipt bundles of
+ * transactions. LEDGER.md defines their formats. Clients can check them offline.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record LedgerResource(
         LedgerResolver targets, SnapshotRead reading, ProofService proofs, EndorsementService endorsements) {
@@ -68,7 +68,8 @@ record LedgerResource(
         long sequence = HttpArguments.number(ctx, "sequence", 0, Long.MAX_VALUE, -1);
         boolean cosigned = HttpArguments.flag(ctx, "cosigned");
         Wanted wanted = wanted(ctx);
-        // Who may have the receipt of a system table depends on the table.
+        // Do not restrict the snapshot to a system table's key: access to such receipts has per-table rules, checked by
+        // ProofService.
         ReadPoint now = table.isSystem()
                 ? SnapshotRead.current(ctx)
                 : SnapshotRead.current(ctx).only(table, key);
@@ -137,7 +138,8 @@ record LedgerResource(
         List<LedgerKey> keys = proofs.keys(target);
         Map<String, KeyEnd> stolen = proofs.stolenKeys(target);
         if (!ContentNegotiation.prefersJson(ctx)) {
-            // A plain key cannot say that it was stolen, so its reader would accept the thief's signatures.
+            // Omit compromised keys. The plain-text format cannot mark them, so a client would accept an attacker's
+            // signatures.
             List<String> lines = KeyText.lines(keys.stream()
                     .filter(key -> !stolen.containsKey(key.key().keyId()))
                     .toList());

@@ -46,22 +46,26 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Erases values, lists the erasures, changes keys, and writes backups.
+ * The routes that erase values, list and resume erasures, rotate signing keys or report their compromise, and write
+ * snapshot backups.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record MaintenanceResource(
         LedgerResolver targets, MaintenanceService maintenance, ReportService reports, ServerConfig config) {
-    /** Has room for a key in base64, and for a reason. */
+    /** The maximum body size, which allows for a key in base64 and a reason. */
     private static final int BODY_BYTES_MAX = 256 << 10;
 
     private static final long ERASE_WAIT_MILLIS_MAX = 600_000;
 
-    /** Clients may always ask for so many erasures. A server with smaller pages sends fewer. */
+    /**
+     * The number of erasures that a client may always request in one page. A server configured with smaller pages
+     * returns fewer.
+     */
     private static final int LIMIT_USUAL = 1_000;
 
-    /** Tells the cursor of a list of erasures from that of another listing. */
-    private static final byte[] OF_ERASURES = "_erasures".getBytes(StandardCharsets.US_ASCII);
+    /** The marker in a cursor's key field that identifies it as the cursor of a list of erasures. */
+    private static final byte[] ERASURE_CURSOR_MARKER = "_erasures".getBytes(StandardCharsets.US_ASCII);
 
     List<Route> routes() {
         return List.of(
@@ -94,12 +98,20 @@ record MaintenanceResource(
                         RequestBodyReader.first(BODY_BYTES_MAX, targets.ledger(this::reportStolenKey))));
     }
 
-    /** What both routes that erase take from their body. */
+    /**
+     * The body fields that both erase routes share.
+     *
+     * @param patience how long to wait for the other members and the continuous backup to erase the value
+     */
     private record Request(TableName table, byte[] key, String reason, String author, Duration patience) {
-        /** @param which the field that chooses among the revisions */
-        static JsonBody body(Context ctx, String which) {
+        /**
+         * Parses the body of an erase request.
+         *
+         * @param selectorField the route's field that selects the revisions to erase
+         */
+        static JsonBody body(Context ctx, String selectorField) {
             return HttpArguments.body(
-                    ctx, "table", "key", "encoding", which, "reason", "wait_ms", "on_behalf_of", "reference");
+                    ctx, "table", "key", "encoding", selectorField, "reason", "wait_ms", "on_behalf_of", "reference");
         }
 
         static Request of(JsonBody body) {
@@ -115,23 +127,27 @@ record MaintenanceResource(
             return new Request(table, key, reason, author, Duration.ofMillis(wait));
         }
 
-        /** This brings the replica up to date, also with a transaction that has just written the key. */
+        /**
+         * Opens a linearizable snapshot of the key. This brings the replica up to date, including with a transaction
+         * that has just written the key.
+         */
         StoreSnapshot now(LedgerTarget target) throws IOException {
             return Task.await(target.store().read(ReadPoint.NOW.only(table, key)));
         }
     }
 
-    private void erase(Context asked) throws IOException {
-        JsonBody body = Request.body(asked, "sequence_number");
+    private void erase(Context requestContext) throws IOException {
+        JsonBody body = Request.body(requestContext, "sequence_number");
         Request request = Request.of(body);
-        long named = body.number("sequence_number", -1);
-        targets.key(asked, request.table, request.key, (ctx, target) -> {
+        long requestedSequence = body.number("sequence_number", -1);
+        targets.key(requestContext, request.table, request.key, (ctx, target) -> {
             StoreSnapshot now = request.now(target);
-            Entry newest = named < 0 ? now.get(request.table, request.key, EntryDetail.VALUE) : null;
-            if (named < 0 && newest == null) {
+            Entry newest = requestedSequence < 0 ? now.get(request.table, request.key, EntryDetail.VALUE) : null;
+            if (requestedSequence < 0 && newest == null) {
                 throw EntryJson.notFound(request.key);
             }
-            long sequence = newest == null ? named : newest.revision().sequence();
+            long sequence =
+                    newest == null ? requestedSequence : newest.revision().sequence();
             ErasedValue erased = maintenance
                     .of(target)
                     .erase(request.table, request.key, sequence, request.reason, request.author, request.patience);
@@ -143,12 +159,15 @@ record MaintenanceResource(
         });
     }
 
-    /** A route of its own, so that no older server can take the request for one that erases the newest value. */
-    private void eraseRevisions(Context asked) throws IOException {
-        JsonBody body = Request.body(asked, "revisions");
+    /**
+     * Erases several revisions of a key. This is a separate route, so that an older server cannot mistake the request
+     * for one that erases the newest value.
+     */
+    private void eraseRevisions(Context requestContext) throws IOException {
+        JsonBody body = Request.body(requestContext, "revisions");
         Request request = Request.of(body);
         RevisionScope scope = RevisionScope.parse(InputSanitizer.text(body.requiredText("revisions")));
-        targets.key(asked, request.table, request.key, (ctx, target) -> {
+        targets.key(requestContext, request.table, request.key, (ctx, target) -> {
             StoreSnapshot unused = request.now(target);
             ErasedRecord done = maintenance
                     .of(target)
@@ -193,13 +212,14 @@ record MaintenanceResource(
         }
     }
 
-    /** Without a limit and a cursor, the answer has all pages. */
+    /** Lists erasures. If the request has neither a limit nor a cursor, the response contains all pages. */
     private void erasures(Context ctx, LedgerTarget target) throws IOException {
         boolean pending = HttpArguments.flag(ctx, "pending");
         String cursor = ctx.queryParam("cursor");
         boolean paged = cursor != null || ctx.queryParam("limit") != null;
-        int most = paged ? config.get(LimitSettings.PAGE_ENTRIES) : LIMIT_USUAL;
-        int limit = (int) Math.min(most, HttpArguments.number(ctx, "limit", 1, Math.max(most, LIMIT_USUAL), most));
+        int pageMax = paged ? config.get(LimitSettings.PAGE_ENTRIES) : LIMIT_USUAL;
+        int limit =
+                (int) Math.min(pageMax, HttpArguments.number(ctx, "limit", 1, Math.max(pageMax, LIMIT_USUAL), pageMax));
         ErasurePosition start = cursor == null ? null : position(PaginationCursor.parse(cursor, target.ledger()));
         List<String> ledgers = target.guard().store().ledgers();
         HttpReplies.large(ctx, json -> {
@@ -224,13 +244,13 @@ record MaintenanceResource(
         });
     }
 
-    /** The cursor has the shard in place of a height. */
+    /** Encodes the position in a list of erasures as a cursor, whose height field stores the shard number. */
     private static String cursor(String ledger, ErasurePosition next) {
-        return new PaginationCursor(ledger, next.shard(), next.from(), OF_ERASURES).text();
+        return new PaginationCursor(ledger, next.shard(), next.from(), ERASURE_CURSOR_MARKER).text();
     }
 
     private static ErasurePosition position(PaginationCursor cursor) {
-        if (!Arrays.equals(cursor.key(), OF_ERASURES) || cursor.height() > Integer.MAX_VALUE) {
+        if (!Arrays.equals(cursor.key(), ERASURE_CURSOR_MARKER) || cursor.height() > Integer.MAX_VALUE) {
             throw PaginationCursor.bad();
         }
         return new ErasurePosition((int) cursor.height(), cursor.sequence());

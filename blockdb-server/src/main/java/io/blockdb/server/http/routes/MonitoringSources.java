@@ -6,17 +6,17 @@ import io.blockdb.server.metrics.Warnings;
 import java.time.Duration;
 
 /**
- * The sources of what the HTTP interface reports about the server's condition.
+ * The sources of the HTTP server's health reports and statistics.
  *
- * @param metrics counts requests
- * @param warnings the current warnings
- * @param anchors the anchors
+ * @param metrics the server's metrics
+ * @param warnings the active warnings for the operator
+ * @param anchors provides the status of the external anchors
  * @param version the server's version
- * @param startedNanos when the server started, by {@link System#nanoTime}
+ * @param startedNanos the {@link System#nanoTime} at which the server started
  */
 public record MonitoringSources(
         Metrics metrics, Warnings warnings, AnchorScheduler anchors, String version, long startedNanos) {
-    /** How long the server has been running. */
+    /** Returns how long the server has been running. */
     Duration uptime() {
         return Duration.ofNanos(System.nanoTime() - startedNanos);
     }

@@ -35,9 +35,9 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Reads the value and the history of a key, and the values of many keys.
+ * The routes that read a key's value, a key's history, and the values of many keys.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService proofs) {
     List<Route> routes() {
@@ -63,8 +63,8 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
         boolean raw = HttpArguments.flag(ctx, "raw") || ContentNegotiation.prefersOctets(ctx);
         boolean proved = HttpArguments.flag(ctx, "receipt");
         ReadPoint at = SnapshotRead.asked(ctx, target, true).only(table, key);
-        reading.at(ctx, target, at, moment -> {
-            Entry found = moment.get(table, key, raw ? EntryDetail.PLACE : EntryDetail.AUTHOR);
+        reading.at(ctx, target, at, snapshot -> {
+            Entry found = snapshot.get(table, key, raw ? EntryDetail.PLACE : EntryDetail.AUTHOR);
             ReadNotes notes = target.store().notes().ofKey(table, at, key, found != null);
             if (found == null) {
                 throw EntryJson.notFound(key).with(notes);
@@ -75,9 +75,10 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
             if (!notes.breaks().isEmpty()) {
                 ctx.header(HttpForwarder.BREAKS, Integer.toString(notes.breaks().size()));
             }
-            String shape =
+            String representation =
                     raw ? ":raw" : (encoding == JsonByteEncoding.BASE64 ? ":base64" : "") + (proved ? ":receipt" : "");
-            if (EntityTags.isKnown(ctx, "W/\"" + found.requirePlace().blockHash() + ":" + sequence + shape + "\"")) {
+            if (EntityTags.isKnown(
+                    ctx, "W/\"" + found.requirePlace().blockHash() + ":" + sequence + representation + "\"")) {
                 ctx.status(304).contentType(raw ? ContentNegotiation.OCTETS : ContentNegotiation.JSON);
             } else if (raw) {
                 HttpReplies.bytes(ctx, ContentNegotiation.OCTETS, value);
@@ -113,12 +114,12 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
                 ctx,
                 target,
                 at,
-                moment -> HttpReplies.large(ctx, json -> {
+                snapshot -> HttpReplies.large(ctx, json -> {
                     int count = 0;
                     List<byte[]> absent = new ArrayList<>();
                     json.writeArrayFieldStart("entries");
                     for (long bytes = 0; count < keys.size() && bytes < config.get(LimitSettings.PAGE_SIZE); count++) {
-                        Entry entry = moment.get(table, keys.get(count), EntryDetail.VALUE);
+                        Entry entry = snapshot.get(table, keys.get(count), EntryDetail.VALUE);
                         if (entry == null) {
                             absent.add(keys.get(count));
                         } else {
@@ -136,19 +137,19 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
         JsonByteEncoding encoding = HttpArguments.encoding(ctx);
         byte[] key = HttpArguments.key(ctx, encoding);
         ServerConfig config = reading.config();
-        int most = config.get(LimitSettings.PAGE_ENTRIES);
-        int limit = (int) HttpArguments.number(ctx, "limit", 1, most, most);
+        int limitMax = config.get(LimitSettings.PAGE_ENTRIES);
+        int limit = (int) HttpArguments.number(ctx, "limit", 1, limitMax, limitMax);
         String ledger = target.ledger();
         String from = ctx.queryParam("cursor");
         boolean reverse = HttpArguments.flag(ctx, "reverse");
         long start = reverse ? Long.MAX_VALUE : 0;
         long first = from == null ? start : PaginationCursor.parse(from, ledger).nextRevision(reverse);
         long bytesMax = config.get(LimitSettings.PAGE_SIZE);
-        reading.key(ctx, target, table, key, moment -> {
+        reading.key(ctx, target, table, key, snapshot -> {
             StoreSnapshot.History page = reverse
-                    ? moment.reversedHistory(table, key, first, limit, bytesMax)
-                    : moment.history(table, key, first, limit, bytesMax);
-            // This member has just become as current as was asked.
+                    ? snapshot.reversedHistory(table, key, first, limit, bytesMax)
+                    : snapshot.history(table, key, first, limit, bytesMax);
+            // The snapshot above has already waited for the requested consistency, so a local read is enough.
             ReadPoint end =
                     SnapshotRead.asked(ctx, target, true).only(table, key).consistency(Consistency.EVENTUAL, 0);
             ReadNotes notes = from == null ? target.store().notes().ofChanges(table, null, end) : ReadNotes.NONE;

@@ -19,10 +19,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What happens to the bad events of a request. Either the first one fails the request, or all become entries of another
- * table. Such an entry depends only on the text and its sender, so a request that comes again makes the same ones.
+ * Handles the invalid events of an ingest request. Either the first one fails the request, or all are stored in a
+ * dead-letter table. The key of such an entry is derived from the event's text, author, destination table and kind of
+ * error, so a retried request produces the same entries.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class RejectedEvents {
     private static final int SHOWN_MAX = 10;
@@ -30,13 +31,13 @@ final class RejectedEvents {
     private static final String ADVICE =
             ". One bad event fails the request. To store the others, name a table for the bad ones in the parameter refused";
 
-    /** Room in a batch for the key of an entry. */
-    private static final int KEY_ROOM = 512;
+    /** The bytes of a batch that are reserved for a dead-letter entry's key. */
+    private static final int KEY_BYTES_RESERVED = 512;
 
     private final @Nullable TableName table;
-    private final TableName meant;
+    private final TableName destination;
     private final String author;
-    private final boolean keepable;
+    private final boolean suggestTable;
     private final int pieceMax;
     private final List<IngestEvent> entries = new ArrayList<>();
     private final List<RejectedEvent> shown = new ArrayList<>();
@@ -45,32 +46,46 @@ final class RejectedEvents {
     private record RejectedEvent(IngestEvent.BodyPosition place, String message) {}
 
     /**
-     * @param table where bad events are kept; null: the first one fails the request
-     * @param meant the table of the good events
-     * @param keepable whether the sender could have named a table for them
+     * Creates a handler for the invalid events of one request.
+     *
+     * @param table the dead-letter table; null if the first invalid event fails the request
+     * @param destination the table that receives the valid events
+     * @param suggestTable whether the error message should suggest naming a dead-letter table
      */
-    RejectedEvents(@Nullable TableName table, TableName meant, String author, boolean keepable, ServerConfig config) {
-        this.keepable = keepable;
+    RejectedEvents(
+            @Nullable TableName table,
+            TableName destination,
+            String author,
+            boolean suggestTable,
+            ServerConfig config) {
+        this.suggestTable = suggestTable;
         this.table = table;
-        this.meant = meant;
+        this.destination = destination;
         this.author = author;
-        this.pieceMax = Math.min(config.get(LimitSettings.VALUE_SIZE), config.get(LimitSettings.BATCH_SIZE) - KEY_ROOM);
+        this.pieceMax = Math.min(
+                config.get(LimitSettings.VALUE_SIZE), config.get(LimitSettings.BATCH_SIZE) - KEY_BYTES_RESERVED);
     }
 
-    /** @throws HttpProblem with the place of the event, unless bad events are kept */
-    void add(IngestEvent.BodyPosition place, ByteBuffer text, HttpProblem why) {
+    /**
+     * Records an invalid event. An event that is too large for one value is split into several entries.
+     *
+     * @throws HttpProblem with the event's position, if there is no dead-letter table
+     */
+    void add(IngestEvent.BodyPosition place, ByteBuffer text, HttpProblem problem) {
         if (table == null) {
-            HttpProblem named = new HttpProblem(why.kind(), place + ": " + why.text() + (keepable ? ADVICE : ""));
-            why.more().forEach(named::with);
+            HttpProblem named =
+                    new HttpProblem(problem.kind(), place + ": " + problem.text() + (suggestTable ? ADVICE : ""));
+            problem.more().forEach(named::with);
             throw named.with("line", place.line()).with("event", place.number());
         }
         if (++count <= SHOWN_MAX) {
-            shown.add(new RejectedEvent(place, why.text()));
+            shown.add(new RejectedEvent(place, problem.text()));
         }
         MessageDigest digest = Sha256.create();
         digest.update((author + "\n").getBytes(UTF_8));
         digest.update(text.duplicate());
-        String key = meant + "/" + why.kind().error() + "/" + HexFormat.of().formatHex(digest.digest());
+        String key = destination + "/" + problem.kind().error() + "/"
+                + HexFormat.of().formatHex(digest.digest());
         boolean whole = text.remaining() <= pieceMax;
         for (int piece = 1; text.hasRemaining(); piece++) {
             byte[] value = new byte[Math.min(pieceMax, text.remaining())];
@@ -85,20 +100,20 @@ final class RejectedEvents {
         return count;
     }
 
-    /** The entries that keep the bad events. */
+    /** Returns the entries to write to the dead-letter table. */
     List<IngestEvent> entries() {
         return entries;
     }
 
-    /** Writes how many events were refused, and why the first ones were. */
+    /** Writes the number of rejected events, and the position and error message of the first few. */
     void write(JsonGenerator json) throws IOException {
         json.writeNumberField("refused", count);
         json.writeArrayFieldStart("problems");
-        for (RejectedEvent refusal : shown) {
+        for (RejectedEvent rejected : shown) {
             json.writeStartObject();
-            json.writeNumberField("line", refusal.place().line());
-            json.writeNumberField("event", refusal.place().number());
-            json.writeStringField("message", refusal.message());
+            json.writeNumberField("line", rejected.place().line());
+            json.writeNumberField("event", rejected.place().number());
+            json.writeStringField("message", rejected.message());
             json.writeEndObject();
         }
         json.writeEndArray();

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Counts requests by operation. */
+/** Aggregates the request metrics by operation, for the JSON statistics. */
 final class RequestCounts {
     private static final Map<String, String> NAMES = Map.of(
             "POST /api/v1/put", "puts",
@@ -19,7 +19,11 @@ final class RequestCounts {
 
     private RequestCounts() {}
 
-    /** Writes the sums of counts by method, route and status. */
+    /**
+     * Writes the total number of requests, the numbers with status 4xx and 5xx, and the number for each operation.
+     *
+     * @param counts the request counts, keyed by method, route and status
+     */
     static void write(JsonGenerator json, Map<String, Long> counts) throws IOException {
         Map<String, Long> sums = new LinkedHashMap<>();
         for (String name : new String[] {

@@ -35,16 +35,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists the keys of a table in pages.
+ * The route that scans or counts a key range of a table, one page per request.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record ScanResource(LedgerResolver targets, SnapshotRead reading, ProofService proofs) {
-    /** How long one request may count. A large table takes several requests, so that none blocks a thread for long. */
-    private static final Duration COUNTING = Duration.ofMillis(500);
+    /**
+     * How long one request may spend counting keys. Counting a large table takes several requests, so that none
+     * occupies a thread for long.
+     */
+    private static final Duration COUNT_TIME_LIMIT = Duration.ofMillis(500);
 
-    /** How long one page may collect receipts. Each may need a block from the disk, or a call to another member. */
-    private static final Duration PROVING = Duration.ofMillis(500);
+    /**
+     * How long one page may spend collecting receipts. Each receipt may need a disk read, or a call to another member.
+     */
+    private static final Duration RECEIPTS_TIME_LIMIT = Duration.ofMillis(500);
 
     private static final String COSIGNED = "cosigned";
 
@@ -66,8 +71,8 @@ record ScanResource(LedgerResolver targets, SnapshotRead reading, ProofService p
         boolean expired = HttpArguments.flag(ctx, "expired");
         boolean receipts = wantsReceipts(ctx, detail == EntryDetail.KEY && !counting);
         reading.page(ctx, target, page -> {
-            StoreScan scan =
-                    new StoreScan(table, rest(range, page.position(), reverse), detail, reverse, expired, limit);
+            StoreScan scan = new StoreScan(
+                    table, remainingRange(range, page.position(), reverse), detail, reverse, expired, limit);
             ReadPoint at = expired ? page.asked().sinceExpired(true) : page.asked();
             ReadNotes notes = target.store().notes().ofRange(table, at, range);
             try (ScanCursor entries = page.moment().scan(scan)) {
@@ -101,12 +106,16 @@ record ScanResource(LedgerResolver targets, SnapshotRead reading, ProofService p
         return true;
     }
 
-    /** What is left of a range for a page that begins with a key. */
-    private static KeyRange rest(KeyRange range, byte @Nullable [] key, boolean reverse) {
+    /**
+     * Returns the part of a range that remains to be scanned when a page begins at {@code key}. For the first page,
+     * {@code key} is null.
+     */
+    private static KeyRange remainingRange(KeyRange range, byte @Nullable [] key, boolean reverse) {
         if (key == null) {
             return range;
         }
-        // An application may take the cursor from a browser, so it must not lead out of the application's range.
+        // An application may accept cursors from a browser, so a cursor must not escape the range that the application
+        // requests.
         if (!range.contains(key)) {
             throw PaginationCursor.bad();
         }
@@ -115,16 +124,19 @@ record ScanResource(LedgerResolver targets, SnapshotRead reading, ProofService p
                 : KeyRange.between(key, range.to());
     }
 
-    /** Writes the number of keys counted. Returns the first key that was not counted, or null. */
+    /**
+     * Counts keys until time runs out, and writes the count. Returns the first key that was not counted, or null if all
+     * were.
+     */
     private static byte @Nullable [] count(JsonGenerator json, ScanCursor entries) throws IOException {
-        KeyCount counted = KeyCount.of(entries, new Deadline(COUNTING)::isOver);
+        KeyCount counted = KeyCount.of(entries, new Deadline(COUNT_TIME_LIMIT)::isOver);
         json.writeArrayFieldStart("entries");
         json.writeEndArray();
         json.writeNumberField("count", counted.keys());
         return counted.next();
     }
 
-    /** Writes a page. Returns the first key of the next page, or null. */
+    /** Writes a page of entries. Returns the first key of the next page, or null after the last page. */
     private byte @Nullable [] list(JsonGenerator json, ScanCursor entries, StoreScan scan, JsonByteEncoding encoding)
             throws IOException {
         json.writeArrayFieldStart("entries");
@@ -142,8 +154,9 @@ record ScanResource(LedgerResolver targets, SnapshotRead reading, ProofService p
     }
 
     /**
-     * As {@link #list}, with the receipt of each key. The {@link ProofService} applies permissions and the read audit
-     * log to each receipt, exactly as if it had been requested by itself.
+     * Writes a page of keys, each with its receipt, and returns the first key of the next page, or null. The
+     * {@link ProofService} applies permissions and the read audit log to each receipt, exactly as if it had been
+     * requested by itself.
      */
     private byte @Nullable [] listWithReceipts(
             Context ctx, LedgerTarget target, JsonGenerator json, ScanCursor entries, StoreScan scan)
@@ -151,7 +164,7 @@ record ScanResource(LedgerResolver targets, SnapshotRead reading, ProofService p
         RequestMemory.of(ctx).awaitTurn();
         PageReceipts receipts = proofs.pageReceipts(scan.table(), COSIGNED.equals(ctx.queryParam("_receipts")));
         JsonByteEncoding encoding = HttpArguments.encoding(ctx);
-        Deadline deadline = new Deadline(PROVING);
+        Deadline deadline = new Deadline(RECEIPTS_TIME_LIMIT);
         long bytesLeft = reading.config().get(LimitSettings.PAGE_SIZE);
         json.writeArrayFieldStart("entries");
         boolean more = entries.next();
@@ -177,7 +190,10 @@ record ScanResource(LedgerResolver targets, SnapshotRead reading, ProofService p
         return more ? entries.key() : null;
     }
 
-    /** Each ledger has system tables of its own. Any other key belongs to one shard. */
+    /**
+     * Returns the ledger that contains a scanned key: the scanned ledger for a system table, and otherwise the key's
+     * shard.
+     */
     private static LedgerTarget ledgerOf(LedgerTarget scanned, TableName table, byte[] key) throws IOException {
         return table.isSystem()
                 ? scanned

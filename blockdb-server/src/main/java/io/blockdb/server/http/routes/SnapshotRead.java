@@ -31,15 +31,18 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads at the moment that a request asks for, with {@code consistency}, {@code at} and {@code cursor}. All pages of a
- * listing show the moment at which it began: its cursor holds the cut and a position, so any member can continue it. Of
- * an {@code untrusted_cursor} only the position counts, and the request names the moment.
+ * Opens the snapshot that a request selects with the parameters {@code consistency}, {@code at} and {@code cursor}, and
+ * runs a read on it.
  *
- * <p>Threading: any thread. No thread waits for the cluster.
+ * <p>All pages of a result show the same snapshot as the first. The cursor contains that snapshot's block heights and a
+ * position, so any member can serve the next page. From an {@code untrusted_cursor}, only the position is used, and the
+ * other parameters select the snapshot.
+ *
+ * <p>Threading: thread-safe. No thread blocks while waiting for the cluster.
  */
 final class SnapshotRead {
     private static final long LAG_MILLIS_MAX = 86_400_000;
-    private static final long LAG_MILLIS = 1_000;
+    private static final long DEFAULT_LAG_MILLIS = 1_000;
     private static final int ENTRIES_BY_DEFAULT = 100;
 
     private final Node node;
@@ -47,14 +50,19 @@ final class SnapshotRead {
     private final ServerConfig config;
 
     /**
-     * A page of a listing.
+     * The snapshot and start position for one page of a result.
      *
-     * @param asked what the first page was asked for. Later pages have the present, so that they repeat no notes
+     * @param asked the read point that was requested, on the first page. Later pages have {@code ReadPoint.NOW} here,
+     *     so that they do not repeat the warnings of a historical read
+     * @param moment the snapshot to read
      * @param ledger the id of the first ledger
-     * @param position where the page begins; null if it is the first one
+     * @param position where the page begins; null for the first page
      */
     record Page(ReadPoint asked, StoreSnapshot moment, String ledger, byte @Nullable [] position, long expiryCode) {
-        /** Writes which state the page shows. */
+        /**
+         * Writes the fields that identify the page's snapshot: the ledger id and height and, with shards, the
+         * cross-shard snapshot.
+         */
         void writeHead(JsonGenerator json) throws IOException {
             Cut cut = moment.cut();
             json.writeStringField("ledger_id", ledger);
@@ -64,7 +72,11 @@ final class SnapshotRead {
             }
         }
 
-        /** @param next where the next page begins, or null */
+        /**
+         * Writes the field {@code cursor}.
+         *
+         * @param next where the next page begins; null after the last page
+         */
         void writeCursor(JsonGenerator json, byte @Nullable [] next) throws IOException {
             json.writeStringField(
                     "cursor", next == null ? null : PaginationCursor.text(ledger, moment.cut(), next, expiryCode));
@@ -81,7 +93,7 @@ final class SnapshotRead {
         return config;
     }
 
-    /** The most entries of a page. */
+    /** Returns the maximum number of entries in a page, from the query parameter {@code limit}. */
     int limit(Context ctx) {
         return (int) HttpArguments.number(
                 ctx,
@@ -91,7 +103,7 @@ final class SnapshotRead {
                 Math.min(ENTRIES_BY_DEFAULT, config.get(LimitSettings.PAGE_ENTRIES)));
     }
 
-    /** The cursor of a request, whether it is trusted or not; null for the first page. */
+    /** Returns the query parameter {@code cursor} or {@code untrusted_cursor}; null for the first page. */
     static @Nullable String cursor(Context ctx) {
         String trusted = ctx.queryParam("cursor");
         if (trusted != null && isUntrusted(ctx)) {
@@ -100,12 +112,18 @@ final class SnapshotRead {
         return trusted != null ? trusted : ctx.queryParam("untrusted_cursor");
     }
 
-    /** Whether a user may have edited the cursor, so that it must not choose the moment. */
+    /**
+     * Returns whether the request has an {@code untrusted_cursor}. An end user may have edited such a cursor, so it
+     * must not select the snapshot.
+     */
     static boolean isUntrusted(Context ctx) {
         return ctx.queryParam("untrusted_cursor") != null;
     }
 
-    /** How much of each entry a listing shows. */
+    /**
+     * Returns how much of each entry to include in a result, from the query parameters {@code keys_only} and
+     * {@code authors}.
+     */
     static EntryDetail detail(Context ctx) {
         boolean authors = HttpArguments.flag(ctx, "authors");
         if (!HttpArguments.flag(ctx, "keys_only")) {
@@ -117,10 +135,13 @@ final class SnapshotRead {
         return EntryDetail.KEY;
     }
 
-    /** The present, as current as the request asks. */
+    /**
+     * Returns a read point for the current state, with the request's {@code consistency} and {@code max_lag_ms}. Reads
+     * are linearizable by default.
+     */
     static ReadPoint current(Context ctx) {
         String text = ctx.queryParam("consistency");
-        long lag = HttpArguments.number(ctx, "max_lag_ms", 0, LAG_MILLIS_MAX, LAG_MILLIS);
+        long lag = HttpArguments.number(ctx, "max_lag_ms", 0, LAG_MILLIS_MAX, DEFAULT_LAG_MILLIS);
         for (Consistency each : Consistency.values()) {
             if (text == null
                     ? each == Consistency.LINEARIZABLE
@@ -132,12 +153,19 @@ final class SnapshotRead {
                 + InputSanitizer.text(String.valueOf(text)) + "'");
     }
 
-    /** @param oneKey whether one key is read, for which one height is enough */
+    /**
+     * Returns the read point that the query parameters {@code at} and {@code since_expired} select.
+     *
+     * @param oneKey whether only one key is read, so that a single height is enough even with shards
+     */
     static ReadPoint asked(Context ctx, LedgerTarget target, boolean oneKey) throws IOException {
         return point(ctx, "at", target, oneKey).sinceExpired(HttpArguments.flag(ctx, "since_expired"));
     }
 
-    /** The moment that a parameter names; without it the present. */
+    /**
+     * Parses a query parameter as a point in time: a date, a timestamp, a block height or a cross-shard snapshot.
+     * Returns the current state if the parameter is absent.
+     */
     static ReadPoint point(Context ctx, String name, LedgerTarget target, boolean oneKey) throws IOException {
         ReadPoint now = current(ctx);
         String text = ctx.queryParam(name);
@@ -173,13 +201,16 @@ final class SnapshotRead {
         return now.cut(cut);
     }
 
-    /** Reads one key. */
+    /** Opens the requested snapshot for reading a single key, and passes it to {@code read}. */
     void key(Context ctx, LedgerTarget target, TableName table, byte[] key, HttpReplies.Reply<StoreSnapshot> read)
             throws IOException {
         at(ctx, target, asked(ctx, target, true).only(table, key), read);
     }
 
-    /** Reads a page of a listing. */
+    /**
+     * Opens the snapshot for one page of a result, from the request's cursor if it has one, and passes the page to
+     * {@code read}.
+     */
     void page(Context ctx, LedgerTarget target, HttpReplies.Reply<Page> read) throws IOException {
         String ledger = target.ledger();
         String text = cursor(ctx);
@@ -197,14 +228,16 @@ final class SnapshotRead {
                 .read(current(ctx).resumed(cursor.cut(), cursor.expiry()))
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
                         Task.cause(failure) instanceof NoSuchMomentException ? PaginationCursor.bad() : failure));
-        answer(
+        whenReady(
                 ctx,
                 target,
                 moment,
-                fixed -> read.with(new Page(ReadPoint.NOW, fixed, ledger, cursor.position(), cursor.expiry())));
+                snapshot -> read.with(new Page(ReadPoint.NOW, snapshot, ledger, cursor.position(), cursor.expiry())));
     }
 
-    /** Reads the only page of a listing of tables or holds. */
+    /**
+     * Opens a snapshot for listing tables or legal holds, and passes it to {@code read}. Such lists have only one page.
+     */
     void definitions(Context ctx, LedgerTarget target, HttpReplies.Reply<Page> read) throws IOException {
         pageAt(ctx, target, asked(ctx, target, false).onlyDefinitions(), null, read);
     }
@@ -221,22 +254,25 @@ final class SnapshotRead {
                         position == null ? asked : ReadPoint.NOW, moment, ledger, position, asked.expiryCode())));
     }
 
-    /** Reads at a moment. */
+    /** Opens a snapshot at the given read point, and passes it to {@code read}. */
     void at(Context ctx, LedgerTarget target, ReadPoint at, HttpReplies.Reply<StoreSnapshot> read) throws IOException {
-        answer(ctx, target, target.store().read(at), read);
+        whenReady(ctx, target, target.store().read(at), read);
     }
 
-    /** The response names this member and its height. */
-    private void answer(
+    /**
+     * Runs a read once its snapshot is ready, after setting the response headers with this member's id and block
+     * height.
+     */
+    private void whenReady(
             Context ctx,
             LedgerTarget target,
             CompletableFuture<StoreSnapshot> moment,
             HttpReplies.Reply<StoreSnapshot> read)
             throws IOException {
-        HttpReplies.when(ctx, moment, fixed -> {
+        HttpReplies.when(ctx, moment, snapshot -> {
             ctx.header(HttpForwarder.NODE, node.nodeId());
             ctx.header(HttpForwarder.HEIGHT, Long.toString(blocks.height(target)));
-            read.with(fixed);
+            read.with(snapshot);
         });
     }
 }

@@ -25,9 +25,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves proofs of state, one page for each request. LEDGER.md defines their format.
+ * The routes that serve state proofs (completeness and non-inclusion proofs), one page per request. LEDGER.md defines
+ * their format.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record StateResource(LedgerResolver targets, SnapshotRead reading, ProofService proofs) {
     private static final String PATH = "/api/v1/state";
@@ -81,14 +82,18 @@ record StateResource(LedgerResolver targets, SnapshotRead reading, ProofService 
                 (int) HttpArguments.number(ctx, "limit", 1, ProvedTables.LIMIT_MAX, StateRequest.USUAL_LIMIT),
                 HttpArguments.flag(ctx, "cosigned"));
         TailedProof.Known known = first.kind() == StateQuestion.Kind.KEY ? knownTail(ctx) : null;
-        // Only this ledger must be current. Proofs checks the right to the table.
+        // Only this ledger must be up to date. ProofService checks the permission to read the table.
         reading.at(ctx, new LedgerTarget(target.guard(), target.shard(), false), SnapshotRead.current(ctx), current -> {
             TailedProof proof = proofs.state(target, request, known, RequestMemory.of(ctx)::awaitTurn);
             HttpReplies.json(ctx, proof::writeJson);
         });
     }
 
-    /** Null if the caller takes no tail. Older servers ignore the parameter, because of its underscore. */
+    /**
+     * Parses {@code _tail}, the range of blocks after the latest table root whose receipts the client has cached.
+     * Returns null if it is absent, which means that the client accepts no such receipts. Older servers ignore the
+     * parameter, because it begins with an underscore.
+     */
     private static TailedProof.@Nullable Known knownTail(Context ctx) {
         String text = ctx.queryParam("_tail");
         TailedProof.Known known = text == null ? null : TailedProof.Known.parse(text);

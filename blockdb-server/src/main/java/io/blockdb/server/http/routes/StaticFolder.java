@@ -10,9 +10,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Serves the scripts, styles and images in a folder of the server's package. It reads each one at its first request.
+ * Serves the scripts, styles and images in one classpath folder. Each file is loaded on its first request, and then
+ * cached.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class StaticFolder {
     private static final Map<String, String> TYPES = Map.of(
@@ -20,34 +21,40 @@ final class StaticFolder {
             "js", "text/javascript; charset=utf-8",
             "svg", "image/svg+xml");
 
-    /** No such name leaves the folder. Each file has only one name, so the cache is bounded. */
+    /**
+     * Matches the permitted file names. It excludes path traversal, and allows only one spelling of each file, which
+     * bounds the cache.
+     */
     private static final Pattern NAME = Pattern.compile("(?:[a-z0-9-]{1,64}/){0,4}[a-z0-9-]{1,64}\\.([a-z]+)");
 
     private final String folder;
-    private final Map<String, StaticFile> read = new ConcurrentHashMap<>();
+    private final Map<String, StaticFile> cache = new ConcurrentHashMap<>();
 
     StaticFolder(String folder) {
         this.folder = folder;
     }
 
-    /** Answers with the file that the path parameter {@code file} names. */
+    /** Responds with the file that the path parameter {@code file} names. */
     void answer(Context ctx) {
         String name = ctx.pathParam("file");
         Matcher parts = NAME.matcher(name);
         String type = parts.matches() ? TYPES.get(parts.group(1)) : null;
-        if (type == null || !(read.containsKey(name) || StaticFile.class.getResource(folder + "/" + name) != null)) {
+        if (type == null || !(cache.containsKey(name) || StaticFile.class.getResource(folder + "/" + name) != null)) {
             throw new HttpProblem(
                     HttpProblem.Kind.NOT_FOUND, "the server's pages have no file '" + InputSanitizer.text(name) + "'");
         }
         file(name, type).answer(ctx);
     }
 
-    /** Answers with the folder's page. Its links are relative to the root, so it has no address in the folder. */
+    /**
+     * Responds with the folder's {@code index.html}. That page's links are relative to the server's root, so it is not
+     * served under the folder's own path.
+     */
     void index(Context ctx) {
         file("index.html", StaticFile.HTML).answer(ctx);
     }
 
     private StaticFile file(String name, String type) {
-        return read.computeIfAbsent(name, unused -> StaticFile.read(folder + "/" + name, type));
+        return cache.computeIfAbsent(name, unused -> StaticFile.read(folder + "/" + name, type));
     }
 }

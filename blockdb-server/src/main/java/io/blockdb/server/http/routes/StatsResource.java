@@ -27,10 +27,10 @@ import java.util.Objects;
 /**
  * Serves the server's statistics: as JSON ({@code /stats}) and for Prometheus ({@code /metrics}).
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record StatsResource(Node node, MonitoringSources monitoring, ReportService reports) {
-    private static final Duration SHARD_PATIENCE = Duration.ofSeconds(5);
+    private static final Duration SHARD_TIMEOUT = Duration.ofSeconds(5);
 
     List<Route> routes() {
         return List.of(
@@ -40,8 +40,8 @@ record StatsResource(Node node, MonitoringSources monitoring, ReportService repo
 
     private LedgerStatusReport survey() throws IOException {
         Stats stats = monitoring.metrics().stats();
-        // If there are none yet, the node's exception says why.
-        return reports.survey(stats == null ? node.stats() : stats, SHARD_PATIENCE);
+        // If the database is not open, node.stats() throws an exception that gives the reason.
+        return reports.survey(stats == null ? node.stats() : stats, SHARD_TIMEOUT);
     }
 
     private void stats(Context ctx) throws IOException {
@@ -77,7 +77,7 @@ record StatsResource(Node node, MonitoringSources monitoring, ReportService repo
         }
     }
 
-    /** Writes the counts of requests and of background work since the start. */
+    /** Writes the counts of requests and of background work since the server started. */
     private void operations(JsonGenerator json, Stats stats) throws IOException {
         json.writeObjectFieldStart("operations");
         RequestCounts.write(json, monitoring.metrics().requests());

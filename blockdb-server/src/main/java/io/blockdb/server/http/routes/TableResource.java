@@ -33,9 +33,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists, creates and alters tables.
+ * The routes that list, create and alter tables.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record TableResource(LedgerResolver targets, SnapshotRead reading) {
     List<Route> routes() {

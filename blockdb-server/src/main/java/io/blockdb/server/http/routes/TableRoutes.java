@@ -46,10 +46,10 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tables as paths, for clients that know no more than that: {@code /{table}/key/{key}}. The answers are plain keys and
- * values.
+ * The simple key-value API, whose paths begin with a table name, such as {@code /{table}/key/{key}}. Reads return plain
+ * keys and values, without metadata.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class TableRoutes {
     private final LedgerResolver targets;
@@ -57,8 +57,11 @@ public final class TableRoutes {
     private final WriteResource writes;
     private final ServerConfig config;
 
-    /** Tables that have entries, but were never created. No table goes away again. */
-    private final Set<TableName> used = ConcurrentHashMap.newKeySet();
+    /**
+     * A cache of the tables that are known to have entries, but were never explicitly created. It needs no
+     * invalidation, because tables are never dropped.
+     */
+    private final Set<TableName> implicitTables = ConcurrentHashMap.newKeySet();
 
     TableRoutes(LedgerResolver targets, SnapshotRead read, WriteResource writes) {
         this.targets = targets;
@@ -117,17 +120,17 @@ public final class TableRoutes {
                 written -> json -> EntryJson.commit(json, written.commit()));
     }
 
-    /** Whether a table was created or has entries. */
+    /** Returns whether a table has been explicitly created, or has entries. */
     private boolean exists(GuardedStore store, TableName table) throws IOException {
         if (table.equals(TableName.DEFAULT)
-                || used.contains(table)
+                || implicitTables.contains(table)
                 || store.table(table).declared()) {
             return true;
         }
         boolean found = Task.await(store.read(ReadPoint.NOW)).tables(false).stream()
                 .anyMatch(each -> each.info().name().equals(table));
         if (found) {
-            used.add(table);
+            implicitTables.add(table);
         }
         return found;
     }
@@ -142,7 +145,7 @@ public final class TableRoutes {
             if (e.reason() != RefusedException.Reason.TABLE_CONFLICT) {
                 throw e;
             }
-            // Somebody else has created it at the same time, with rules of their own.
+            // Another client has concurrently created the table with different settings, so use that table.
         }
     }
 
@@ -150,8 +153,8 @@ public final class TableRoutes {
         TableName table = HttpArguments.table(ctx);
         JsonByteEncoding encoding = HttpArguments.encoding(ctx);
         byte[] key = HttpArguments.key(ctx, encoding);
-        read.key(ctx, target, table, key, moment -> {
-            byte[] value = EntryJson.value(key, moment.get(table, key, EntryDetail.VALUE));
+        read.key(ctx, target, table, key, snapshot -> {
+            byte[] value = EntryJson.value(key, snapshot.get(table, key, EntryDetail.VALUE));
             check(encoding, key, value);
             StreamingJsonResponse.object(ctx, (json, full) -> {
                 EntryJson.bytes(json, "value", value, encoding);
@@ -167,8 +170,8 @@ public final class TableRoutes {
                 ctx,
                 target,
                 SnapshotRead.current(ctx),
-                moment -> StreamingJsonResponse.object(
-                        ctx, new Listing(moment, HttpArguments.table(ctx), EntryDetail.VALUE, item)));
+                snapshot -> StreamingJsonResponse.object(
+                        ctx, new Listing(snapshot, HttpArguments.table(ctx), EntryDetail.VALUE, item)));
     }
 
     private void keys(Context ctx, LedgerTarget target) throws IOException {
@@ -181,26 +184,26 @@ public final class TableRoutes {
                 ctx,
                 target,
                 SnapshotRead.current(ctx),
-                moment -> StreamingJsonResponse.array(
-                        ctx, new Listing(moment, HttpArguments.table(ctx), EntryDetail.KEY, item)));
+                snapshot -> StreamingJsonResponse.array(
+                        ctx, new Listing(snapshot, HttpArguments.table(ctx), EntryDetail.KEY, item)));
     }
 
     private void values(Context ctx, LedgerTarget target) throws IOException {
         JsonByteEncoding encoding = HttpArguments.encoding(ctx);
         TableName table = HttpArguments.table(ctx);
-        List<byte[]> asked =
+        List<byte[]> requestedKeys =
                 JsonBody.listOf(RequestBodyReader.of(ctx), config.get(LimitSettings.BATCH_OPERATIONS)).stream()
                         .distinct()
                         .map(key -> NameValidator.checkedKey(encoding.decode("a key", key), "a key"))
                         .toList();
-        Iterator<byte[]> keys = asked.iterator();
+        Iterator<byte[]> keys = requestedKeys.iterator();
         read.at(
                 ctx,
                 target,
-                SnapshotRead.current(ctx).only(table, asked),
-                moment -> StreamingJsonResponse.object(ctx, (json, full) -> {
+                SnapshotRead.current(ctx).only(table, requestedKeys),
+                snapshot -> StreamingJsonResponse.object(ctx, (json, full) -> {
                     while (keys.hasNext() && !full.getAsBoolean()) {
-                        Entry entry = moment.get(table, keys.next(), EntryDetail.VALUE);
+                        Entry entry = snapshot.get(table, keys.next(), EntryDetail.VALUE);
                         if (entry != null) {
                             write(json, encoding, entry.revision());
                         }
@@ -209,13 +212,16 @@ public final class TableRoutes {
                 }));
     }
 
-    /** Writes an entry as a field. An erased value is null. */
+    /** Writes an entry as a JSON field whose name is its key. An erased value is written as null. */
     private static void write(JsonGenerator json, JsonByteEncoding encoding, Revision revision) throws IOException {
         check(encoding, revision.key(), revision.value());
         EntryJson.bytes(json, encoding.show(revision.key()), revision.value(), encoding);
     }
 
-    /** Refuses bytes that are not text: these answers have no place to say that a single one is in base64. */
+    /**
+     * Rejects a key or value that is not valid UTF-8, unless base64 was requested. These responses cannot mark a single
+     * entry as base64.
+     */
     private static void check(JsonByteEncoding encoding, byte[] key, byte @Nullable [] value) {
         if (encoding.orBase64(key, value) != encoding) {
             throw new HttpProblem(
@@ -226,24 +232,27 @@ public final class TableRoutes {
         }
     }
 
-    /** Writes the entry that a listing is at. */
+    /** A callback that writes a scan's current entry as JSON. */
     private interface Item {
         void write(JsonGenerator json, ScanCursor entries) throws IOException;
     }
 
-    /** The keys of a table, in parts. Between them, nothing is held open. */
+    /**
+     * Streams a table's entries in chunks. Each chunk opens a new scan of the same snapshot, so no scan stays open
+     * while the client reads.
+     */
     private static final class Listing implements StreamingJsonResponse.Items {
-        private final StoreSnapshot moment;
+        private final StoreSnapshot snapshot;
         private final TableName table;
         private final EntryDetail detail;
         private final Item item;
         private byte @Nullable [] next;
 
-        /** About how many keys fill a part. */
+        /** The number of keys in the previous chunk, as a size hint for the next scan. */
         private int expected = StoreScan.MANY;
 
-        Listing(StoreSnapshot moment, TableName table, EntryDetail detail, Item item) {
-            this.moment = moment;
+        Listing(StoreSnapshot snapshot, TableName table, EntryDetail detail, Item item) {
+            this.snapshot = snapshot;
             this.table = table;
             this.detail = detail;
             this.item = item;
@@ -252,7 +261,7 @@ public final class TableRoutes {
         @Override
         public boolean write(JsonGenerator json, BooleanSupplier full) throws IOException {
             try (ScanCursor entries =
-                    moment.scan(new StoreScan(table, KeyRange.between(next, null), detail, false, false, expected))) {
+                    snapshot.scan(new StoreScan(table, KeyRange.between(next, null), detail, false, false, expected))) {
                 boolean more = entries.next();
                 for (expected = 0; more && !full.getAsBoolean(); expected++) {
                     item.write(json, entries);

@@ -13,10 +13,10 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Serves each ledger as a tiled log (C2SP tlog-tiles). Hashes need the same right as a consistency proof, and headers
- * the same as the list of blocks.
+ * Serves each ledger's Merkle tree as a tiled transparency log (C2SP tlog-tiles). Hash tiles need the same permission
+ * as consistency proofs. Entry tiles contain block headers, and need the same permission as the list of blocks.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record TileResource(LedgerResolver targets, TileService tiles) {
     private static final String PREFIX = "/api/v1/tiles/{ledger_id}";
@@ -28,8 +28,8 @@ record TileResource(LedgerResolver targets, TileService tiles) {
                 route("/tile/{level}/<index>", RouteAccess.READ, ContentNegotiation.OCTETS, this::hashes));
     }
 
-    private Route route(String path, RouteAccess access, String form, LedgerResolver.Action action) {
-        return new Route(HandlerType.GET, PREFIX + path, access, List.of(form), targets.ledgerOfPath(action));
+    private Route route(String path, RouteAccess access, String mediaType, LedgerResolver.Action action) {
+        return new Route(HandlerType.GET, PREFIX + path, access, List.of(mediaType), targets.ledgerOfPath(action));
     }
 
     private void checkpoint(Context ctx, LedgerTarget target) throws IOException {

@@ -23,9 +23,10 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 
 /**
- * Creates, lists and revokes API tokens. A token is shown only once, in the response that creates it.
+ * The routes that create, list and revoke API tokens. A token's secret is shown only once, in the response that creates
+ * it.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record TokenResource(CallerAuthenticator gate, InstantSource clock) {
     private static final long LIFETIME_SECONDS_MAX = 100L * 365 * 24 * 60 * 60;

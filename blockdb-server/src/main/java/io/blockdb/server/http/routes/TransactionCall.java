@@ -12,18 +12,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client asks of a transaction. A member of a cluster sends it to the member that has the transaction.
+ * One client request on an interactive transaction. It is serialisable, so that a cluster member can forward it to the
+ * member that owns the transaction.
  *
- * @param action what to do
- * @param id the transaction; empty if it is to be begun
- * @param body the body of the request
- * @param request id of the request, for the log
+ * @param action the operation
+ * @param id the transaction's id; empty for {@code BEGIN} and {@code LOCKS}
+ * @param body the HTTP request body
+ * @param request the id of the HTTP request, for the log
  */
 record TransactionCall(Action action, String id, byte[] body, String request) {
-    /** Begins the form that tells more of the client. No principal has this id. */
+    /**
+     * The marker that begins the newer encoding, which includes the client's address and groups. The older encoding
+     * begins with a principal's id, which is never this string.
+     */
     private static final String WITH_CLIENT = "client";
 
-    /** What a client can do with transactions. */
+    /** The operations of the interactive transaction API. */
     enum Action {
         BEGIN,
         STATE,
@@ -37,10 +41,10 @@ record TransactionCall(Action action, String id, byte[] body, String request) {
     }
 
     /**
-     * The answer.
+     * The HTTP response to a call, in a form that members can send to each other.
      *
-     * @param status its HTTP status
-     * @param retryAfterSeconds when to repeat the request; 0: not at all
+     * @param status the HTTP status
+     * @param retryAfterSeconds the {@code Retry-After} delay; 0 for none
      */
     record Answer(int status, int retryAfterSeconds, byte[] body) {
         static Answer of(Json.Fields fields) {
@@ -62,13 +66,17 @@ record TransactionCall(Action action, String id, byte[] body, String request) {
     }
 
     /**
-     * A call with the id of the principal that makes it. The members have the same principals.
+     * A call that another member has forwarded, with the caller's identity. Principal ids are the same on all members.
      *
-     * @param source the client's address; {@code member} if an older release has passed the call on
+     * @param source the client's address; {@code member} if an older release has forwarded the call
      */
     record ForwardedCall(String principal, List<String> groups, String source, TransactionCall call) {}
 
-    /** @param source the client's address; null for the form that an older release can read */
+    /**
+     * Serialises this call and its caller, for forwarding to another member.
+     *
+     * @param source the client's address; null selects the encoding that older releases can read
+     */
     byte[] encode(Caller caller, @Nullable String source) {
         return bytes(out -> {
             if (source != null) {

@@ -36,23 +36,26 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out what clients ask of the transactions that this server has.
+ * Executes client requests on the interactive transactions that this server owns.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  *
- * @param timeoutMax how long a transaction may be open
+ * @param timeoutMax the longest time that a transaction may stay open
  */
 record TransactionCallHandler(OpenTransactions transactions, String nodeId, ServerConfig config, Duration timeoutMax) {
     private static final int SCANNED_BY_DEFAULT = 100;
 
-    /** Answers a call. The future fails with what {@link ProblemMapper} knows. */
+    /**
+     * Executes a call. If it fails, the future completes with an exception that {@link ProblemMapper} can convert to a
+     * response.
+     */
     CompletableFuture<Answer> answer(AccessGuard guard, TransactionCall call) {
         String id = call.id();
         return Task.start(() -> switch (call.action()) {
             case BEGIN -> begin(guard, call.body());
-            case STATE -> transactions.state(guard, id).thenApply(end -> shown(id, end.orElse(null)));
-            case COMMIT -> transactions.commit(guard, id).thenApply(end -> shown(id, end));
-            case ROLLBACK -> transactions.rollback(guard, id).thenApply(end -> shown(id, end));
+            case STATE -> transactions.state(guard, id).thenApply(end -> stateResponse(id, end.orElse(null)));
+            case COMMIT -> transactions.commit(guard, id).thenApply(end -> stateResponse(id, end));
+            case ROLLBACK -> transactions.rollback(guard, id).thenApply(end -> stateResponse(id, end));
             case LOCKS -> Task.later(transactions.threads(), () -> locks(guard));
             case GET -> transactions.inside(guard, id, get(call.body()));
             case SCAN -> transactions.inside(guard, id, scan(guard, call.body()));
@@ -61,14 +64,17 @@ record TransactionCallHandler(OpenTransactions transactions, String nodeId, Serv
         });
     }
 
-    /** Answers a call for a transaction of another server, which does not answer. */
+    /**
+     * Responds to a call on a transaction whose owning member is unreachable, by determining the transaction's outcome.
+     * Only a state query, or a commit or rollback that matches the outcome, succeeds.
+     */
     CompletableFuture<Answer> answerForLost(AccessGuard guard, TransactionCall call) {
         return transactions.lost(guard, call.id()).thenApply(end -> {
-            Action fitting = end.committed() ? Action.COMMIT : Action.ROLLBACK;
-            if (call.action() != Action.STATE && call.action() != fitting) {
+            Action matchingAction = end.committed() ? Action.COMMIT : Action.ROLLBACK;
+            if (call.action() != Action.STATE && call.action() != matchingAction) {
                 throw end.refusal();
             }
-            return shown(call.id(), end);
+            return stateResponse(call.id(), end);
         });
     }
 
@@ -97,8 +103,12 @@ record TransactionCallHandler(OpenTransactions transactions, String nodeId, Serv
                 })));
     }
 
-    /** @param end null while the transaction is open */
-    private static Answer shown(String id, @Nullable TransactionEnd end) {
+    /**
+     * Returns the response that describes a transaction's state.
+     *
+     * @param end the transaction's outcome; null while it is open
+     */
+    private static Answer stateResponse(String id, @Nullable TransactionEnd end) {
         return Answer.of(json -> {
             json.writeStringField("tx_id", id);
             json.writeStringField("state", end == null ? "open" : end.committed() ? "committed" : "aborted");
@@ -113,7 +123,10 @@ record TransactionCallHandler(OpenTransactions transactions, String nodeId, Serv
         });
     }
 
-    /** The transactions of a server lock keys, not ranges. */
+    /**
+     * Lists the locks that transactions hold or wait for. Each lock is shown with a single key, because server
+     * transactions do not lock ranges.
+     */
     private Answer locks(AccessGuard guard) throws IOException {
         List<LockInfo> locks = transactions.locks(guard);
         return Answer.of(json -> {

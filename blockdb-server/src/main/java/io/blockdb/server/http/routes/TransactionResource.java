@@ -33,10 +33,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Transactions over several requests. In a cluster the leader has new transactions, because its locks are the ones that
- * matter. Every member passes requests on to the member that has the transaction.
+ * The routes for interactive transactions, which span several requests. In a cluster, new transactions are owned by the
+ * leader, because its locks are the authoritative ones. Every member forwards a request to the member that owns its
+ * transaction.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class TransactionResource {
     private static final String PATH = "/api/v1/tx";
@@ -48,7 +49,11 @@ final class TransactionResource {
     private final TransactionCallHandler calls;
     private final TrustedKeyCheck keys;
 
-    /** @param authenticator knows the principals for which other members ask */
+    /**
+     * Creates the routes, and registers the handler for calls that other members forward.
+     *
+     * @param authenticator looks up the principals of forwarded calls
+     */
     TransactionResource(
             ServerConfig config,
             Node node,
@@ -62,7 +67,7 @@ final class TransactionResource {
         this.config = config;
         this.calls = new TransactionCallHandler(
                 transactions, node.nodeId(), config, config.get(ClusterSettings.TRANSACTION_TIMEOUT));
-        node.answerWith(this::answerMember);
+        node.answerWith(this::serveForwarded);
     }
 
     List<Route> routes() {
@@ -124,46 +129,47 @@ final class TransactionResource {
     }
 
     /**
-     * Has the member answer that has the transaction. That member does not see the credential, so it is confirmed here.
+     * Executes a call on the member that owns its transaction, forwarding it if necessary. The owner does not see the
+     * caller's credentials, so they are confirmed here first.
      */
     private CompletableFuture<Answer> route(AccessGuard guard, String source, TransactionCall call) {
-        boolean ofLeader = call.action() == Action.BEGIN || call.action() == Action.LOCKS;
-        String holder = ofLeader ? node.leaderId() : OpenTransactions.holder(call.id());
-        if (holder == null) {
+        boolean runsOnLeader = call.action() == Action.BEGIN || call.action() == Action.LOCKS;
+        String owner = runsOnLeader ? node.leaderId() : OpenTransactions.holder(call.id());
+        if (owner == null) {
             throw OpenTransactions.unknown(InputSanitizer.text(call.id()));
         }
-        if (holder.isEmpty() || holder.equals(node.nodeId())) {
+        if (owner.isEmpty() || owner.equals(node.nodeId())) {
             return calls.answer(guard, call);
         }
         return guard.confirm(Consistency.LINEARIZABLE, 0)
-                .thenCompose(caller -> node.ask(holder, call.encode(caller, node.isUpgraded(holder) ? source : null))
+                .thenCompose(caller -> node.ask(owner, call.encode(caller, node.isUpgraded(owner) ? source : null))
                         .thenCompose(answer -> Task.now(() -> Answer.decode(answer)))
-                        .exceptionallyCompose(
-                                failure -> ofLeader ? calls.answer(guard, call) : calls.answerForLost(guard, call)));
+                        .exceptionallyCompose(failure ->
+                                runsOnLeader ? calls.answer(guard, call) : calls.answerForLost(guard, call)));
     }
 
-    /** Answers a member that has passed on a request. */
-    private CompletableFuture<byte[]> answerMember(byte[] question) {
+    /** Executes a call that another member has forwarded, and returns the encoded response. */
+    private CompletableFuture<byte[]> serveForwarded(byte[] message) {
         return Task.start(() -> {
-            TransactionCall.ForwardedCall sent = TransactionCall.decode(question);
+            TransactionCall.ForwardedCall sent = TransactionCall.decode(message);
             TransactionCall call = sent.call();
-            RequestMetadata facts =
+            RequestMetadata metadata =
                     new RequestMetadata(call.request(), "POST", path(call.id(), call.action()), sent.source(), null);
             Executor threads = calls.transactions().threads();
             return authenticator
                     .forwardedCaller(sent.principal(), sent.groups(), threads)
-                    .thenCompose(caller -> calls.answer(authenticator.guard(facts, caller, threads), call))
-                    .exceptionally(failure -> refusal(facts, sent.principal(), failure))
+                    .thenCompose(caller -> calls.answer(authenticator.guard(metadata, caller, threads), call))
+                    .exceptionally(failure -> errorResponse(metadata, sent.principal(), failure))
                     .thenApply(Answer::encode);
         });
     }
 
-    private Answer refusal(RequestMetadata facts, String principal, Throwable failure) {
-        HttpProblem problem = ProblemMapper.of(failure, facts.id());
+    private Answer errorResponse(RequestMetadata metadata, String principal, Throwable failure) {
+        HttpProblem problem = ProblemMapper.of(failure, metadata.id());
         int status = problem.kind().status();
         if (problem.kind() == HttpProblem.Kind.FORBIDDEN || problem.kind() == HttpProblem.Kind.UNAUTHORIZED) {
-            authenticator.trail().refused(facts, status, principal, problem.text());
+            authenticator.trail().refused(metadata, status, principal, problem.text());
         }
-        return new Answer(status, problem.retryAfterSeconds(), ProblemMapper.body(problem, status, facts.path()));
+        return new Answer(status, problem.retryAfterSeconds(), ProblemMapper.body(problem, status, metadata.path()));
     }
 }

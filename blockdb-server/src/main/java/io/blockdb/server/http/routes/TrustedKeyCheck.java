@@ -17,15 +17,21 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * Refuses a write that its client could not verify with the keys in {@code _keys}. Older servers ignore the parameters
- * because of their underscore.
+ * Rejects a write in advance if its client could not verify the proof with the public keys that it trusts. The client
+ * lists their ids in the query parameter {@code _keys}, and the required number of signatures in {@code _threshold}.
+ * Older servers ignore these parameters, because they begin with an underscore.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record TrustedKeyCheck(ProofService proofs) {
     private static final Pattern IDS = Pattern.compile("[0-9a-f]{8}(?:\\.[0-9a-f]{8})*+");
 
-    /** @param writes none for a transaction, which may write to every shard */
+    /**
+     * Checks the client's trusted keys against each shard that the writes affect. Does nothing if the request has no
+     * {@code _keys}.
+     *
+     * @param writes empty for a transaction, which may write to any shard, so that all shards are checked
+     */
     void require(Context ctx, List<Write> writes) throws IOException {
         String ids = ctx.queryParam("_keys");
         int threshold = (int) HttpArguments.number(ctx, "_threshold", 1, Checkpoint.SIGNATURES_MAX, 1);

@@ -29,10 +29,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the evidence that verified calls need besides receipts: that of a moment, and that of the caller's own write.
- * LEDGER.md defines both.
+ * The routes for the proofs that a verifying client needs besides receipts: the proof of a point in time (moment), and
+ * the proof of the caller's own write. LEDGER.md defines both.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record VerifiedCallResource(LedgerResolver targets, SnapshotRead reading, ProofService proofs) {
     List<Route> routes() {

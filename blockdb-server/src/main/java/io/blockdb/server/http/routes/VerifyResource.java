@@ -30,12 +30,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies the database.
+ * The route that verifies the integrity of the database, or of a part of it.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public record VerifyResource(LedgerResolver targets, ReportService reports) {
-    /** Has room for checkpoints and their keys. */
+    /** The maximum body size, which allows for checkpoints and their public keys. */
     private static final int BODY_BYTES_MAX = 256 << 10;
 
     List<Route> routes() {
@@ -57,7 +57,7 @@ public record VerifyResource(LedgerResolver targets, ReportService reports) {
         answer(ctx, verified.total(), scope, verified.shards());
     }
 
-    /** What the body of a request asks to verify. */
+    /** Parses the request body into the scope of the verification. */
     private static VerifyScope scope(Context ctx) {
         JsonBody body = HttpArguments.body(
                 ctx,
@@ -84,7 +84,8 @@ public record VerifyResource(LedgerResolver targets, ReportService reports) {
     }
 
     /**
-     * The checkpoints to compare the ledger with, each with its name in reports and the keys that must have signed it.
+     * Returns the checkpoints in the request that the ledger must match, each with its name for reports and the keys
+     * that must have signed it.
      */
     private static List<RootClaim> claims(JsonBody body) {
         List<RootClaim> claims = new ArrayList<>();
@@ -106,7 +107,11 @@ public record VerifyResource(LedgerResolver targets, ReportService reports) {
         return ReportService.claim(name == null ? "the request's checkpoint" : name, note, keys);
     }
 
-    /** @param shards the parts of the report; empty if it is about one ledger */
+    /**
+     * Responds with a verification report.
+     *
+     * @param shards the report of each shard; empty if only one ledger was verified
+     */
     private static void answer(Context ctx, VerifyReport report, VerifyScope scope, List<ShardReport> shards) {
         HttpReplies.success(ctx, json -> {
             counts(json, report);
@@ -156,7 +161,9 @@ public record VerifyResource(LedgerResolver targets, ReportService reports) {
         json.writeEndArray();
     }
 
-    /** Writes a place that failed verification, and its shard unless that is null. */
+    /**
+     * Writes one verification failure as a JSON object. The field {@code shard} is omitted if {@code shard} is null.
+     */
     static void failure(JsonGenerator json, VerifyReport.Failure failure, @Nullable Integer shard) throws IOException {
         json.writeStartObject();
         if (shard != null) {

@@ -30,9 +30,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The live feed: {@code GET /api/v1/watch} answers with server-sent events until either side closes the connection.
+ * The change stream routes, {@code /api/v1/watch} and {@code /{table}/subscribe/{key}}. They respond with server-sent
+ * events until either side closes the connection.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public record WatchResource(Feed feed) {
 
@@ -61,7 +62,7 @@ public record WatchResource(Feed feed) {
         answer(ctx, selection, HttpArguments.flag(ctx, "values"), from);
     }
 
-    /** The new values of the key that the path names. */
+    /** Streams the future changes of the key in the path, with their values. */
     private void subscribe(Context ctx) throws IOException {
 
         WatchFilter selection =
@@ -70,13 +71,13 @@ public record WatchResource(Feed feed) {
     }
 
     private void answer(Context ctx, WatchFilter selection, boolean values, long from) throws IOException {
-        WatchParameters asked = new WatchParameters(
+        WatchParameters requested = new WatchParameters(
                 selection,
                 FeedPermissions.of(HttpArguments.guard(ctx), selection, values),
                 HttpArguments.encoding(ctx) == JsonByteEncoding.BASE64 ? SseFormat.BASE64 : SseFormat.TEXT,
                 from,
                 lastEventId(ctx));
-        WatchParameters request = asked.narrowed(
+        WatchParameters request = requested.narrowed(
                 HttpArguments.guard(ctx).store(),
                 ctx.queryParam("ledger") == null ? WatchParameters.ALL_SHARDS : LedgerResolver.named(ctx));
         if (ctx.method().equals(HandlerType.HEAD)) {

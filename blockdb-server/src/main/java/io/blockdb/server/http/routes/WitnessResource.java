@@ -18,10 +18,11 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * This server as a witness for other logs (C2SP tlog-witness), and the keys by which witnesses know its own. The
- * protocol has no credentials: a log is known by its signature.
+ * The routes by which this server acts as a witness for other logs (C2SP tlog-witness). That protocol has no
+ * credentials: a log is authenticated by its signature. A further route lists the keys by which external witnesses
+ * recognise this server's own ledgers.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record WitnessResource(WitnessSetup witnesses, ProofService proofs) {
     private static final String PREFIX = "/api/v1/witness";

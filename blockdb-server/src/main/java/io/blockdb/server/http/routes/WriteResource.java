@@ -48,14 +48,15 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Put, delete and batch. No thread waits for the disk: the response is sent when the commit completes.
+ * The routes for put, delete and batch. No thread waits for the fsync: the response is sent asynchronously when the
+ * commit completes.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  *
- * @param node knows the leaders
+ * @param node provides the leader of each ledger
  * @param answers runs the tasks that send the responses
- * @param evidence serves the writes that ask for their evidence
- * @param keys refuses the writes that their clients could not verify
+ * @param evidence builds the proofs for writes that request one
+ * @param keys rejects writes that their clients could not verify
  * @param timeout how long a request may take
  */
 record WriteResource(
@@ -82,7 +83,7 @@ record WriteResource(
                         RequestBodyReader.first(config, this::batch)));
     }
 
-    /** Gives the fields of the response to a successful write. */
+    /** Builds the JSON fields of the response to a successful write. */
     interface Answer {
         Json.Fields of(WriteResult written);
     }
@@ -137,17 +138,17 @@ record WriteResource(
     }
 
     /**
-     * Commits writes, and answers.
+     * Commits writes as one batch, and responds asynchronously.
      *
-     * @param asked null if the answer needs no evidence
-     * @param created status of the answer if something was written
+     * @param proofRequest the proof to include in the response; null for none
+     * @param createdStatus the HTTP status if the batch is new. A batch that had already been written gets 200
      */
     void commit(
             Context ctx,
             List<Write> writes,
             Author onBehalfOf,
-            EvidenceQueue.@Nullable Request asked,
-            int created,
+            EvidenceQueue.@Nullable Request proofRequest,
+            int createdStatus,
             Answer answer)
             throws IOException {
         GuardedStore store = LedgerResolver.store(ctx);
@@ -160,11 +161,12 @@ record WriteResource(
         if (requestId != null) {
             batch.requestId(requestId);
         }
-        // A member that is removed from its cluster meanwhile no longer says what its tables are.
-        boolean seemsSafe = requestId != null || isWriteOnce(store, writes, false);
-        BooleanSupplier retrySafe = () -> requestId != null || isWriteOnce(store, writes, seemsSafe);
+        // Determine retry safety now as a fallback: a member that is removed from its cluster during the write can no
+        // longer look up table policies.
+        boolean retrySafeBeforeWrite = requestId != null || isWriteOnce(store, writes, false);
+        BooleanSupplier retrySafe = () -> requestId != null || isWriteOnce(store, writes, retrySafeBeforeWrite);
         ctx.attribute(ProblemMapper.RETRY_SAFE, retrySafe);
-        ctx.future(() -> limited(ctx, store.write(batch, answers)).handle((written, failure) -> {
+        ctx.future(() -> withTimeout(ctx, store.write(batch, answers)).handle((written, failure) -> {
             if (failure != null) {
                 throw new CompletionException(explained(ctx, Task.cause(failure), writes));
             }
@@ -172,12 +174,13 @@ record WriteResource(
             if (!leader.isEmpty()) {
                 ctx.header(HttpForwarder.LEADER, leader);
             }
-            ctx.status(written.commit().existing() ? 200 : created);
+            ctx.status(written.commit().existing() ? 200 : createdStatus);
             Json.Fields commit = answer.of(written);
-            if (asked == null) {
+            if (proofRequest == null) {
                 return reply(ctx, commit);
             }
-            ctx.future(() -> evidence.submit(asked, onBehalfOf, written).thenApply(proof -> reply(ctx, commit, proof)));
+            ctx.future(() ->
+                    evidence.submit(proofRequest, onBehalfOf, written).thenApply(proof -> reply(ctx, commit, proof)));
             return ctx;
         }));
     }
@@ -186,7 +189,10 @@ record WriteResource(
         return ctx.contentType(ContentNegotiation.JSON).result(Json.object(commit));
     }
 
-    /** The evidence counts against the memory budget. If it does not fit, the commit is answered alone. */
+    /**
+     * Responds with a commit and its proof. If the proof does not fit in the memory budget, the response contains only
+     * the commit.
+     */
     private static Context reply(Context ctx, Json.Fields commit, Json.Fields proof) {
         try {
             HttpReplies.largeObject(ctx, json -> {
@@ -194,12 +200,12 @@ record WriteResource(
                 proof.write(json);
             });
             return ctx;
-        } catch (IOException | RuntimeException noRoom) {
+        } catch (IOException | RuntimeException overBudget) {
             return reply(ctx, commit);
         }
     }
 
-    private CompletableFuture<WriteResult> limited(Context ctx, CompletableFuture<WriteResult> write) {
+    private CompletableFuture<WriteResult> withTimeout(Context ctx, CompletableFuture<WriteResult> write) {
         return RequestBodyReader.cameLate(ctx) ? write.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS) : write;
     }
 
@@ -217,18 +223,22 @@ record WriteResource(
         }
     }
 
-    /** When the entry of a put expires; 0 if never. */
+    /** Returns when a put's entry expires, in microseconds since the Unix epoch; 0 if it never does. */
     static long expiry(Store store, Write put) throws IOException {
         return put.ttlSeconds() == 0 ? put.expiresAt() : store.expiryAfter(Duration.ofSeconds(put.ttlSeconds()));
     }
 
-    /** The id by which the client may repeat the request, or null. */
+    /** Returns the request's {@code Idempotency-Key}, which makes a retry safe; null if there is none. */
     static byte @Nullable [] requestId(Context ctx) {
         String text = ctx.header("Idempotency-Key");
         return text == null ? null : requestId("Idempotency-Key", text);
     }
 
-    /** @param name the header or field that has the id */
+    /**
+     * Validates the length of an idempotency key, and returns it in UTF-8.
+     *
+     * @param name the header or field that contains the key, for error messages
+     */
     static byte[] requestId(String name, String text) {
         byte[] id = text.getBytes(StandardCharsets.UTF_8);
         if (id.length == 0 || id.length > REQUEST_ID_LENGTH_MAX) {
@@ -238,7 +248,8 @@ record WriteResource(
     }
 
     /**
-     * Adds what the client needs to know about a failed write: the key, or the operation whose condition does not hold.
+     * Adds details for the client to the failure of a write: the duplicate key, or the operation whose condition does
+     * not hold. A timeout becomes a 504 error.
      */
     private Throwable explained(Context ctx, Throwable failure, List<Write> writes) {
         if (failure instanceof DuplicateKeyException && writes.size() == 1) {
@@ -263,8 +274,10 @@ record WriteResource(
     }
 
     /**
-     * Whether all tables are write-once, so that repeating the write has no further effect. A condition that held may
-     * fail the second time, because of the write itself.
+     * Returns whether all writes are unconditional and go to write-once tables, which makes them idempotent. A
+     * conditional write does not qualify, because the write itself can make its condition fail on a retry.
+     *
+     * @param ifUnknown the result if the table policies cannot be read
      */
     private static boolean isWriteOnce(GuardedStore store, List<Write> writes, boolean ifUnknown) {
         try {
@@ -289,7 +302,12 @@ record WriteResource(
         });
     }
 
-    /** @param ledgers the ledger of each write. Writes to other ledgers than the first have no sequence yet */
+    /**
+     * Returns the response fields for a batch. Only writes to the ledger that has committed it have a sequence number
+     * yet; those to other shards get only their ledger's id.
+     *
+     * @param ledgers the ledger id of each write
+     */
     private static Json.Fields many(WriteResult written, List<String> ledgers) {
         return Json.successful(json -> {
             json.writeNumberField("total_processed", ledgers.size());

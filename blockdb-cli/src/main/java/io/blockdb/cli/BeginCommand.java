@@ -7,7 +7,7 @@ import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code begin}: begin a transaction, in interactive mode. */
+/** The command {@code begin}, which begins a transaction in interactive mode. */
 @Command(
         name = "begin",
         description = "Begin a transaction, in interactive mode.",

@@ -23,7 +23,10 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Runs one command: parses the arguments, calls the command, and turns an exception into one line and an exit code. */
+/**
+ * Runs one command: parses the arguments, calls the command, and turns any exception into a one-line message and an
+ * exit code.
+ */
 public final class Cli {
     private final CliSession session;
 
@@ -31,7 +34,11 @@ public final class Cli {
         this.session = session;
     }
 
-    /** Runs the command of the process. */
+    /**
+     * Runs the command that the process was started with, and returns its exit code.
+     *
+     * @param decoded the arguments as the JVM decoded them, possibly with replacement characters
+     */
     int runProcess(String... decoded) {
         String[] arguments = ProcessArguments.restore(decoded);
         if (arguments == null) {
@@ -43,10 +50,10 @@ public final class Cli {
         return run(arguments);
     }
 
-    /** Runs one command; its results are flushed when this returns. */
+    /** Runs one command, flushes its output, and returns its exit code. */
     public int run(String... arguments) {
         CommandLine line = CommandTree.of(session, arguments);
-        // a PrintWriter on standard output would hide errors, such as a full disk
+        // Collect picocli's help in memory: a PrintWriter on standard output would swallow errors, such as a full disk.
         StringWriter help = new StringWriter();
         PrintWriter err = new PrintWriter(session.messages().stream(), true, StandardCharsets.UTF_8);
         line.setOut(new PrintWriter(help, true)).setErr(err);
@@ -68,7 +75,7 @@ public final class Cli {
         err.flush();
         code = finish(code, help.toString(), debug(line));
         Path directory = ((RootCommand) line.getCommand()).usedDirectory();
-        // An interactive session is checked once, at its end.
+        // In interactive mode, file owners are checked only once, when the session ends.
         if (directory != null && session.shared() == null) {
             FileOwnerCheck.run(directory, session.messages());
         }
@@ -76,8 +83,8 @@ public final class Cli {
     }
 
     /**
-     * The callbacks for picocli. This is a class because lambdas of picocli's interfaces cannot be stored in a
-     * class-data archive, and the first lambda outside of the archive takes as much time as opening a database.
+     * The callbacks for picocli. They are not lambdas, because lambdas of picocli's interfaces cannot be stored in a
+     * class data sharing (CDS) archive, and the first lambda outside the archive takes as long as opening a database.
      */
     private final class Handlers implements IExecutionStrategy, IParameterExceptionHandler, IExecutionExceptionHandler {
         private final CommandLine line;
@@ -95,7 +102,7 @@ public final class Cli {
 
         @Override
         public int handleParseException(ParameterException e, String[] given) {
-            return refuse(e, arguments);
+            return reportParseError(e, arguments);
         }
 
         @Override
@@ -148,13 +155,17 @@ public final class Cli {
         return code;
     }
 
-    /** Reports arguments that cannot be parsed: one line with the error and, if possible, a suggestion. */
-    private int refuse(ParameterException e, String[] arguments) {
+    /**
+     * Prints a one-line error for arguments that cannot be parsed, with a suggestion if possible, and returns the exit
+     * code for wrong usage.
+     */
+    private int reportParseError(ParameterException e, String[] arguments) {
         CommandLine command = e.getCommandLine();
         String message = String.valueOf(e.getMessage());
         session.refusedArgument(TypoSuggestions.index(e, arguments));
         if (e instanceof UnmatchedArgumentException unmatched) {
-            // The tree may not contain the command that the user meant.
+            // The partial command tree may lack the command that the user meant, so take suggestions from the whole
+            // tree.
             if (command.getParent() == null && command.getSubcommands().size() < 10) {
                 command = CommandTree.whole(session);
             }
@@ -162,7 +173,7 @@ public final class Cli {
         } else {
             message = TypoSuggestions.suggest(message, e);
         }
-        // A misplaced address may have a password.
+        // Hide PostgreSQL URLs in the message, because they may contain a password.
         message = message.replaceAll("(postgres(?:ql)?://)\\S*[^\\s',]", "$1…");
         String name = command.getCommandSpec().qualifiedName();
         if (session.shared() != null) {

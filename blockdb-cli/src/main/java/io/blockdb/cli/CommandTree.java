@@ -64,14 +64,14 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
 /**
- * Builds picocli's tree of commands. Reading the annotations of all commands would take longer than most commands run,
- * so the tree contains only the commands whose names occur in the arguments. Help, completion and error messages use
- * the whole tree.
+ * Builds picocli's tree of commands. Reading the annotations of all commands would take longer than most commands take
+ * to run, so the tree normally contains only the commands whose names occur in the arguments. Help, completion and
+ * error messages use the whole tree.
  */
 public final class CommandTree {
     private static final Map<String, List<String>> GROUPS = new LinkedHashMap<>();
 
-    /** The commands of the short help, which must fit on a screen of 24 lines. */
+    /** The commands listed in the short help, which must fit on a screen of 24 lines. */
     private static final List<String> EVERYDAY = List.of(
             "demo",
             "put",
@@ -95,7 +95,8 @@ public final class CommandTree {
     private static final String OVERVIEW = "overview";
 
     static {
-        // picocli would search all jars for Groovy, and prepare converters that no option uses.
+        // Speed up startup: picocli would otherwise search all jars for Groovy, and prepare converters that no option
+        // uses.
         System.setProperty("picocli.disable.closures", "true");
         System.setProperty("picocli.converters.excludes", "java.(sql|time).*");
     }
@@ -131,12 +132,15 @@ public final class CommandTree {
 
     private CommandTree() {}
 
-    /** The names of all commands, in the order of the help. */
+    /** Returns the names of all top-level commands, in the order in which the help lists them. */
     static List<String> names() {
         return GROUPS.values().stream().flatMap(List::stream).toList();
     }
 
-    /** The tree that these arguments need. */
+    /**
+     * Builds a tree with only the commands that the arguments name. Builds the whole tree for {@code help},
+     * {@code completion} and {@code interactive}, and for arguments with neither a command nor {@code --version}.
+     */
     static CommandLine of(CliSession session, String... arguments) {
         Set<String> given = Set.copyOf(List.of(arguments));
         CommandLine line = tree(session, given);
@@ -147,7 +151,7 @@ public final class CommandTree {
         return whole ? whole(session) : line;
     }
 
-    /** The tree of all commands. */
+    /** Builds the tree of all commands. */
     public static CommandLine whole(CliSession session) {
         return tree(session, null);
     }
@@ -173,7 +177,7 @@ public final class CommandTree {
             usage.footer(footer.toArray(new String[0]));
         }
         configure(line);
-        if (given == null) { // only the whole tree is ever printed
+        if (given == null) { // Only the whole tree's command list is ever printed.
             usage.sectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST_HEADING, Section.EMPTY);
             usage.sectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, Section.ALL_COMMANDS);
             usage.sectionMap().put(OVERVIEW, Section.EVERYDAY_COMMANDS);
@@ -182,7 +186,10 @@ public final class CommandTree {
         return line;
     }
 
-    /** No lambdas: one would keep this interface out of the class-data archive, and with it picocli's own sections. */
+    /**
+     * The custom sections of the top-level help. They are not lambdas, because a lambda would keep
+     * {@code IHelpSectionRenderer}, and with it picocli's own sections, out of the class data sharing (CDS) archive.
+     */
     private enum Section implements IHelpSectionRenderer {
         EMPTY,
         ALL_COMMANDS,
@@ -198,7 +205,7 @@ public final class CommandTree {
         }
     }
 
-    /** Lets the help of the whole tree show every command, option and setting. */
+    /** Switches the top-level help from the short overview to the full list of commands, options and settings. */
     static void showAll(CommandLine whole) {
         whole.getCommandSpec().usageMessage().sectionKeys(new UsageMessageSpec().sectionKeys());
     }
@@ -216,8 +223,9 @@ public final class CommandTree {
     }
 
     /**
-     * This is a switch statement because of a cost of switch expressions: some compilers record the common class of all
-     * their results, and the JVM then loads every command to check it.
+     * Creates the command with the given name. It uses a switch statement rather than a switch expression: for an
+     * expression, some compilers record the common superclass of all results, and the JVM's verifier then loads every
+     * command class.
      */
     private static Object command(String name) {
         switch (name) {
@@ -322,7 +330,10 @@ public final class CommandTree {
         }
     }
 
-    /** Settings for all commands. Arguments are taken literally: nothing in them is expanded or trimmed. */
+    /**
+     * Applies the parser and help settings that all commands share. Arguments are taken literally, without expansion or
+     * trimming.
+     */
     private static void configure(CommandLine line) {
         line.setExpandAtFiles(false)
                 .setCaseInsensitiveEnumValuesAllowed(true)
@@ -360,7 +371,7 @@ public final class CommandTree {
         }
     }
 
-    /** One line for each command, for interactive mode. */
+    /** Returns the help for interactive mode: a grouped list of all commands, each with a one-line description. */
     public static String summary(CliSession session) {
         return groups(new Help(whole(session).getCommandSpec())).stripLeading()
                 + "\nType 'help COMMAND' for details, or 'exit' to quit.\n";

@@ -5,7 +5,7 @@ import io.blockdb.cli.output.ExitCode;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 
-/** {@code commit}: commit the open transaction, in interactive mode. */
+/** The command {@code commit}, which commits the open transaction in interactive mode. */
 @Command(
         name = "commit",
         description = "Commit the open transaction, in interactive mode.",

@@ -27,7 +27,7 @@ import picocli.CommandLine.ScopeType;
             "  blockdb-cli completion fish > ~/.config/fish/completions/blockdb-cli.fish"
         })
 final class CompletionCommand extends BaseCommand {
-    /** The shells. */
+    /** The shells for which a completion script can be generated. */
     enum Shell {
         BASH,
         ZSH,
@@ -45,7 +45,7 @@ final class CompletionCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         CommandLine tree = CommandTree.whole(session());
-        // Zsh uses the script for bash: its first lines turn on zsh's emulation.
+        // Zsh uses the bash script, whose first lines enable zsh's emulation of bash completion.
         out().text(shell == Shell.FISH ? FishCompletion.script(tree.getCommandSpec()) : bash(tree));
         return ExitCode.DONE;
     }
@@ -56,9 +56,9 @@ final class CompletionCommand extends BaseCommand {
     }
 
     /**
-     * Adjusts the options for picocli's bash script. Picocli completes file names only for options of type
-     * {@code Path}. It also stores the values of an option under the option's label, so that two options with the same
-     * label would both complete the values of the second one.
+     * Adjusts the options of a command and its subcommands to work around two limits of picocli's bash script. Picocli
+     * completes file names only for options of type {@code Path}. It also stores an option's candidate values under the
+     * option's label, so two options with the same label would both offer the second option's values.
      */
     private static void prepare(CommandLine command) {
         CommandSpec spec = command.getCommandSpec();

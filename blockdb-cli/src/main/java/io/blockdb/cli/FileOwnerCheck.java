@@ -9,9 +9,9 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /**
- * Warns if a command that ran as root leaves files of root in another user's database, because a server that runs as
- * that user may be unable to start, write or sign. It does not change their owner itself: that user could replace a
- * file by a link meanwhile.
+ * Warns if a command that ran as root leaves root-owned files in another user's data directory. A server that runs as
+ * that user may then be unable to start, write or sign. This class does not change the owner itself, because that user
+ * could meanwhile replace a file with a link.
  */
 final class FileOwnerCheck {
     private static final String ROOT = "root";

@@ -10,14 +10,14 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
-/** Writes the completion script for fish, which picocli does not. */
+/** Generates the completion script for the fish shell, which picocli does not support. */
 final class FishCompletion {
-    /** The labels of files and directories in the help. */
+    /** The parameter labels, as shown in the help, of arguments that name a file or directory. */
     private static final Set<String> FILES = Set.of("FILE", "DIR", "BACKUP", "OLDER", "PROOF");
 
     private FishCompletion() {}
 
-    /** The script for a command and all below it. */
+    /** Returns the completion script for a command and all its subcommands. */
     static String script(CommandSpec root) {
         StringBuilder script = new StringBuilder();
         script.append("# Completion of ").append(root.name()).append(" for fish.\n");
@@ -52,7 +52,10 @@ final class FishCompletion {
         }
     }
 
-    /** The condition under which a command is being typed: which words must be on the line, and which must not. */
+    /**
+     * Returns the fish condition that holds while the given command is being typed: the line has every word of the
+     * command's path, and none of its subcommands.
+     */
     private static String condition(CommandSpec command, List<String> path) {
         StringBuilder condition = new StringBuilder();
         for (String word : path) {
@@ -76,14 +79,17 @@ final class FishCompletion {
             line.append(each.startsWith("--") ? " -l " + each.substring(2) : " -s " + each.substring(1));
         }
         if (option.arity().max() > 0) {
-            // With -r alone the shell would offer files as well.
+            // Use -x unless the option names a file, because with -r fish also offers file names.
             line.append(namesFile(option) ? " -r" : " -x").append(values(option));
         }
         String[] description = option.description();
         return line + (description.length == 0 ? "" : " -d " + quoted(description[0])) + "\n";
     }
 
-    /** The completion of an argument: some words, files, or nothing. */
+    /**
+     * Returns the flags of fish's {@code complete} that offer an argument's values: its fixed choices or file names.
+     * Returns an empty string if there is nothing to offer.
+     */
     private static String values(ArgSpec argument) {
         if (argument.completionCandidates() != null) {
             return " -a " + quoted(String.join(" ", argument.completionCandidates()));
@@ -91,7 +97,7 @@ final class FishCompletion {
         return namesFile(argument) ? " -F" : "";
     }
 
-    /** Whether it is the name of a file or directory. */
+    /** Returns whether an argument names a file or directory, judging by its label. */
     static boolean namesFile(ArgSpec argument) {
         return FILES.contains(argument.paramLabel());
     }

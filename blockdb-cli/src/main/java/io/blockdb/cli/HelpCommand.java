@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli help table create"
         })
 final class HelpCommand extends BaseCommand {
-    /** Completes the commands. */
+    /** The command names that shell completion offers after {@code help}. */
     static final class Commands extends ArrayList<String> {
         private static final long serialVersionUID = 1L;
 

@@ -4,21 +4,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Wraps a help text to a width, however it is broken in the source. Lines that are not indented form a paragraph, up to
- * an empty line or a line that ends with a colon. An indented line is an example or a row of two columns. A line that
- * is indented far continues the row before it.
+ * Rewraps help text to a given width, regardless of its line breaks in the source code.
+ *
+ * <p>Unindented lines form a paragraph, which ends at an empty line or after a line that ends with a colon. An indented
+ * line is an example or a two-column row. A line that is indented by 12 or more spaces continues the preceding example
+ * or row.
  */
 final class HelpLines {
-    /** With this width, a manual page fits a terminal of 80 columns. */
+    /** The width of help footers, in columns. With it, a manual page fits an 80-column terminal. */
     static final int WIDTH = 72;
 
-    private static final int FAR = 12;
+    private static final int CONTINUATION_INDENT = 12;
     private static final int COLUMN_MAX = 40;
-    private static final String DEEPER = "      ";
+    private static final String WRAP_INDENT = "      ";
 
     private final int width;
     private final List<String> fitted = new ArrayList<>();
-    private String open = "";
+    private String pending = "";
 
     private HelpLines(int width) {
         this.width = width;
@@ -34,53 +36,59 @@ final class HelpLines {
     }
 
     private void add(String line) {
-        boolean row = open.startsWith(" ");
-        boolean goesOn = row ? indent(line) >= FAR : !line.startsWith(" ") && !open.endsWith(":");
-        if (!open.isEmpty() && !line.isEmpty() && goesOn) {
-            open += " " + line.strip();
+        boolean row = pending.startsWith(" ");
+        boolean continues = row ? indent(line) >= CONTINUATION_INDENT : !line.startsWith(" ") && !pending.endsWith(":");
+        if (!pending.isEmpty() && !line.isEmpty() && continues) {
+            pending += " " + line.strip();
             return;
         }
         end();
-        open = line;
+        pending = line;
         if (line.isEmpty()) {
             fitted.add("");
         }
     }
 
     private void end() {
-        if (open.isEmpty()) {
+        if (pending.isEmpty()) {
             return;
         }
-        int column = secondColumn(open);
-        if (open.length() <= width) {
-            fitted.add(open);
-        } else if (!open.startsWith(" ")) {
-            wrap("", open, "", "");
+        int column = secondColumn(pending);
+        if (pending.length() <= width) {
+            fitted.add(pending);
+        } else if (!pending.startsWith(" ")) {
+            wrap("", pending, "", "");
         } else if (column < 0) {
-            wrap("", open, DEEPER, " \\");
+            wrap("", pending, WRAP_INDENT, " \\");
         } else if (column > COLUMN_MAX) {
-            fitted.add(open.substring(0, column).stripTrailing());
-            wrap(DEEPER, open.substring(column), DEEPER, "");
+            fitted.add(pending.substring(0, column).stripTrailing());
+            wrap(WRAP_INDENT, pending.substring(column), WRAP_INDENT, "");
         } else {
-            wrap(open.substring(0, column), open.substring(column), " ".repeat(column), "");
+            wrap(pending.substring(0, column), pending.substring(column), " ".repeat(column), "");
         }
-        open = "";
+        pending = "";
     }
 
-    /** Breaks a text at spaces outside of quotes. */
-    private void wrap(String first, String text, String next, String mark) {
-        String left = first + text;
-        int begin = Math.max(first.length(), indent(left));
-        while (left.length() > width) {
-            int space = lastSpace(left, begin, width - mark.length());
+    /**
+     * Wraps a string at spaces outside double quotes, and adds the resulting lines to the output.
+     *
+     * @param firstPrefix begins the first line
+     * @param nextPrefix begins each further line
+     * @param continuationMark ends each line except the last
+     */
+    private void wrap(String firstPrefix, String text, String nextPrefix, String continuationMark) {
+        String remaining = firstPrefix + text;
+        int begin = Math.max(firstPrefix.length(), indent(remaining));
+        while (remaining.length() > width) {
+            int space = lastSpace(remaining, begin, width - continuationMark.length());
             if (space < 0) {
                 break;
             }
-            fitted.add(left.substring(0, space) + mark);
-            left = next + left.substring(space + 1);
-            begin = next.length();
+            fitted.add(remaining.substring(0, space) + continuationMark);
+            remaining = nextPrefix + remaining.substring(space + 1);
+            begin = nextPrefix.length();
         }
-        fitted.add(left);
+        fitted.add(remaining);
     }
 
     private static int lastSpace(String text, int begin, int end) {
@@ -99,7 +107,10 @@ final class HelpLines {
         return line.length() - line.stripLeading().length();
     }
 
-    /** Where the second column of a row begins, after the first gap of two spaces; -1 if there is none. */
+    /**
+     * Returns the index at which a row's second column begins, after the first gap of two or more spaces; -1 if there
+     * is no such gap.
+     */
     private static int secondColumn(String line) {
         int gap = line.indexOf("  ", indent(line));
         return gap < 0 ? -1 : gap + indent(line.substring(gap));

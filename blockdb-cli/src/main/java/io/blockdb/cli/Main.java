@@ -15,8 +15,9 @@ import java.io.FileInputStream;
 import java.io.FileOutputStream;
 
 /**
- * The entry point of {@code blockdb-cli}. Its launcher says in the property {@code blockdb.terminals} which streams are
- * terminals. Without the property, no stream is treated as a terminal. On Windows the program asks the system.
+ * The entry point of {@code blockdb-cli}. The launcher script sets the system property {@code blockdb.terminals} to say
+ * which standard streams are terminals. Without that property, no stream counts as a terminal. On Windows, the program
+ * queries the console API instead.
  */
 public final class Main {
     private Main() {}
@@ -54,8 +55,8 @@ public final class Main {
     }
 
     /**
-     * Standard output is for results, and standard error for messages to the user. So SLF4J gets its silent
-     * provider. Without that name it would open every jar in search of one.
+     * Selects SLF4J's no-op provider, because standard output is reserved for results, and standard error for messages
+     * to the user. Naming a provider also stops SLF4J from searching every jar for one.
      */
     private static void disableLogging() {
         System.getProperties().putIfAbsent("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
@@ -63,8 +64,8 @@ public final class Main {
     }
 
     /**
-     * Ends the process when a thread has run out of memory, because nothing else would complete the work of that
-     * thread.
+     * Handles uncaught exceptions. It halts the process if a thread has run out of memory, because nothing else would
+     * complete that thread's work. For other exceptions it prints the stack trace.
      */
     private record CrashHandler(ErrorOutput messages) implements Thread.UncaughtExceptionHandler {
         @Override
@@ -82,8 +83,9 @@ public final class Main {
     }
 
     /**
-     * Ends the current line after Ctrl-C, so that the shell's prompt does not follow a progress bar or half a row. A
-     * shell does this itself if a signal ends the process, but not if the JVM catches the signal and exits.
+     * A shutdown hook that prints a newline after Ctrl-C, so that the shell's prompt does not follow a progress bar or
+     * half a row. A shell does this itself if a signal kills the process, but not if the JVM catches the signal and
+     * exits.
      */
     private static final class NewlineHook extends Thread {
         private final ErrorOutput messages;

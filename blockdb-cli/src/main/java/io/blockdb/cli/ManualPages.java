@@ -23,8 +23,8 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
- * Writes the manual pages, one for each command, from the help texts of the commands. The build runs it. Its output
- * depends only on the commands and its arguments.
+ * A build tool that generates one manual page per command from the commands' help texts. The output is reproducible: it
+ * depends only on the commands and on the tool's arguments.
  */
 public final class ManualPages {
     private static final String SECTION = "1";
@@ -34,12 +34,12 @@ public final class ManualPages {
     private ManualPages() {}
 
     /**
-     * Writes the pages.
+     * Writes all manual pages.
      *
-     * @param arguments the directory to write to, the version to name, and classes that supply the {@link CommandSpec}s
-     *     of further programs
-     * @throws IOException if it cannot be written to
-     * @throws ReflectiveOperationException if there is no such class
+     * @param arguments the output directory, the version to print on the pages, and then the names of classes that
+     *     supply the {@link CommandSpec}s of further programs
+     * @throws IOException if the directory cannot be written to
+     * @throws ReflectiveOperationException if a named class cannot be instantiated
      */
     public static void main(String[] arguments) throws IOException, ReflectiveOperationException {
         Path directory = Files.createDirectories(Path.of(arguments[0]));
@@ -72,7 +72,7 @@ public final class ManualPages {
         return spec.qualifiedName("-");
     }
 
-    /** The page of one command, in the man macros of roff. */
+    /** Returns the manual page of one command, as roff with the man macros. */
     private String page(CommandSpec spec, String version) {
         boolean root = spec.parent() == null;
         String[] summary =
@@ -167,7 +167,10 @@ public final class ManualPages {
         text(escaped(String.join(" ", text)));
     }
 
-    /** Writes lines as they are: the lines of the help are already wrapped and indented. */
+    /**
+     * Appends lines in roff's no-fill mode, because help text is already wrapped and indented. Leading and trailing
+     * empty lines are dropped.
+     */
     private void block(List<String> lines) {
         List<String> trimmed = new ArrayList<>(lines);
         while (!trimmed.isEmpty() && trimmed.get(0).isEmpty()) {

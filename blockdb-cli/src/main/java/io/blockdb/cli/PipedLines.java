@@ -6,12 +6,12 @@ import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lines of a pipe or a file, without a prompt and a history. A backslash at the end of a line joins the next line.
- * An open quote does not, because a forgotten quote would swallow the rest.
+ * Reads statements from a pipe or a file, without a prompt or history. A trailing backslash continues a statement on
+ * the next line. An unclosed quote does not, because a forgotten quote would swallow the remaining input.
  */
 final class PipedLines implements CommandLines {
     private final LineInput lines;
-    private long first;
+    private long firstLineNumber;
 
     PipedLines(InputStream in) {
         this.lines = new LineInput(in);
@@ -22,7 +22,7 @@ final class PipedLines implements CommandLines {
         if (!lines.next()) {
             return null;
         }
-        first = lines.number();
+        firstLineNumber = lines.number();
         String statement = lines.text();
         while (isContinued(statement) && lines.next()) {
             statement = statement.stripTrailing() + "\n" + lines.text();
@@ -42,10 +42,10 @@ final class PipedLines implements CommandLines {
 
     @Override
     public String location() {
-        return "line " + first;
+        return "line " + firstLineNumber;
     }
 
-    /** Leaves standard input open: it is the process's. */
+    /** Does nothing, because the input stream belongs to the caller and may be standard input. */
     @Override
     public void close() {}
 }

@@ -11,9 +11,9 @@ import java.security.SecureRandom;
 import java.util.List;
 
 /**
- * Prepares slow parts of the JDK on another core, in the order in which a command needs them. A class-data archive
- * cannot hold these. It initializes no class of a command or of the engine, because two threads that do so can
- * deadlock.
+ * Shortens startup by initialising slow parts of the JDK on a background thread, in the order in which a command needs
+ * them. A class data sharing (CDS) archive cannot cache these parts. The thread initialises no command or engine class,
+ * because concurrent class initialisation can deadlock.
  */
 final class Preloader implements Runnable {
     private final String[] arguments;
@@ -22,7 +22,7 @@ final class Preloader implements Runnable {
         this.arguments = arguments;
     }
 
-    /** Starts the work, unless it could only take the processor from the command. */
+    /** Starts the preloading thread, except on a single processor, where it would only slow down the command. */
     static void start(String[] arguments) {
         if (Runtime.getRuntime().availableProcessors() > 1) {
             DaemonThreads.start("blockdb-preload", new Preloader(arguments));
@@ -31,7 +31,8 @@ final class Preloader implements Runnable {
 
     @Override
     public void run() {
-        // The JDK generates a class for each type of annotation. These two commands have the usual types of picocli.
+        // The JDK generates a proxy class for each annotation type. These two commands use picocli's common
+        // annotations.
         for (Class<?> command : List.of(RootCommand.class, GetCommand.class)) {
             var unusedOfClass = command.getAnnotations();
             for (Field field : command.getDeclaredFields()) {
@@ -39,15 +40,15 @@ final class Preloader implements Runnable {
             }
         }
         if (namesServer()) {
-            var unusedProvider = SelectorProvider.provider(); // The JDK first searches all jars for another one.
+            var unusedProvider = SelectorProvider.provider(); // Slow: the JDK searches all jars for one.
         } else if (ModuleLayer.boot().findModule("jdk.management").isPresent()) {
             var unusedBean =
-                    ManagementFactory.getOperatingSystemMXBean(); // The engine asks for the size of the memory.
+                    ManagementFactory.getOperatingSystemMXBean(); // The engine reads the memory size from this bean.
         }
         var unusedForWrites = new SecureRandom();
     }
 
-    /** A wrong guess only costs time. */
+    /** Guesses whether the command will connect to a server. A wrong guess only costs time. */
     private boolean namesServer() {
         for (String argument : arguments) {
             if (argument.startsWith("--url")) {

@@ -9,9 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The arguments of the process as the user gave them. The JVM decodes arguments with the encoding of the locale and
- * replaces what it cannot decode by U+FFFD: under {@code LANG=C} everything that is not ASCII, otherwise everything
- * that is not UTF-8. Such replacement characters must not end up in a database.
+ * Recovers the process's arguments as the user typed them. The JVM decodes arguments with the locale's encoding, and
+ * replaces undecodable bytes with U+FFFD: under {@code LANG=C} everything that is not ASCII, otherwise everything that
+ * is not UTF-8. Such replacement characters must not end up in a database.
  */
 final class ProcessArguments {
     private static final Path COMMAND_LINE = Path.of("/proc/self/cmdline");
@@ -23,11 +23,11 @@ final class ProcessArguments {
      * original bytes, returns the arguments as the JVM decoded them.
      */
     static String @Nullable [] restore(String[] decoded) {
-        boolean harmed = false;
+        boolean hasReplacementCharacter = false;
         for (String argument : decoded) {
-            harmed |= argument.indexOf('\ufffd') >= 0;
+            hasReplacementCharacter |= argument.indexOf('\ufffd') >= 0;
         }
-        if (!harmed) {
+        if (!hasReplacementCharacter) {
             return decoded;
         }
         byte[] line;
@@ -40,8 +40,9 @@ final class ProcessArguments {
     }
 
     /**
-     * Restores the arguments from the bytes of a command line. Each word in it ends with a zero byte, and the arguments
-     * are the last words.
+     * Extracts the arguments from a raw command line, in which each word ends with a zero byte and the arguments are
+     * the last words. Returns null if an argument is not valid UTF-8, and {@code decoded} if the line has too few
+     * words.
      */
     static String @Nullable [] restore(String[] decoded, byte[] line) {
         List<String> words = new ArrayList<>();

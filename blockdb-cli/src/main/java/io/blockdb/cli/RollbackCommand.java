@@ -5,7 +5,7 @@ import io.blockdb.cli.output.ExitCode;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 
-/** {@code rollback}: discard the open transaction, in interactive mode. */
+/** The command {@code rollback}, which discards the open transaction in interactive mode. */
 @Command(
         name = "rollback",
         description = "Discard the open transaction, in interactive mode.",

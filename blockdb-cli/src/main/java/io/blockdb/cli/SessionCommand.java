@@ -17,9 +17,10 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands of the session itself. They begin with a backslash, as in psql, or with a dot, as in sqlite.
+ * Runs the meta-commands of interactive mode, such as {@code \timing}. They begin with a backslash, as in psql, or with
+ * a dot, as in sqlite.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class SessionCommand {
     private static final List<String> NAMES = List.of("?", "help", "output", "tables", "timing", "use", "quit");
@@ -45,32 +46,33 @@ final class SessionCommand {
         this.session = session;
     }
 
-    /** Whether a statement is one of the session's own. */
+    /** Returns whether a statement is a meta-command, that is, begins with a backslash or a dot. */
     static boolean is(String statement) {
         String text = statement.strip();
         return text.startsWith("\\") || text.startsWith(".");
     }
 
-    /** The names of all, with their backslash. */
+    /** Returns the names of the meta-commands, each with its leading backslash. */
     static List<String> names() {
         return NAMES.stream().map(name -> "\\" + name).toList();
     }
 
-    /** Whether to show how long each command took. */
+    /** Returns whether the user has turned on the display of each command's duration. */
     boolean timing() {
         return timing;
     }
 
-    /** The help for the commands of the session. */
+    /** Returns the help text for the meta-commands. */
     static String help() {
         return HELP;
     }
 
     /**
-     * Runs a statement, or returns the words of the equivalent command. Returns null if the statement is done;
-     * {@code exit} means to leave.
+     * Runs a meta-command, or translates it into an ordinary command for the caller to run.
      *
-     * @throws UsageException if there is no such command, or its arguments are wrong
+     * @return the words of the ordinary command, or the single word {@code exit} to end the session; null if the
+     *     meta-command has been run
+     * @throws UsageException if there is no such meta-command, or its arguments are wrong
      */
     @Nullable
     List<String> run(String statement) throws IOException {
@@ -111,8 +113,8 @@ final class SessionCommand {
     }
 
     /**
-     * Sets the table and prints its name. The prompt does not change, because programs that control a session rely on
-     * it.
+     * Selects the session's current table if the arguments name one, and prints the current table. The prompt does not
+     * change, because programs that drive a session rely on it.
      */
     private void use(List<String> arguments) throws IOException {
         DatabaseProvider source = session.shared();

@@ -15,7 +15,10 @@ import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.List;
 
-/** The open transaction of a session. While there is one, all commands of the session run in it. */
+/**
+ * Begins and ends the transaction of an interactive session or script. While a transaction is open, the session's
+ * provider is a {@link TransactionDatabaseProvider}, so all commands run in the transaction.
+ */
 final class SessionTransaction {
     private SessionTransaction() {}
 
@@ -23,7 +26,11 @@ final class SessionTransaction {
         return session.shared() instanceof TransactionDatabaseProvider;
     }
 
-    /** @throws UsageException if the session has an open transaction, or if there is no session */
+    /**
+     * Begins a transaction, in which the session's subsequent commands run.
+     *
+     * @throws UsageException if a transaction is already open, or outside interactive mode and {@code tx run}
+     */
     static void begin(CliSession session, VerifiedWrite verified) throws IOException {
         DatabaseProvider source = session.shared();
         if (source == null) {
@@ -38,9 +45,10 @@ final class SessionTransaction {
     }
 
     /**
-     * Commits, and prints the height of the block with the writes, if there were any.
+     * Commits the open transaction, and prints the height of the block that contains its writes, if there were any.
      *
-     * @throws UsageException if no transaction is open, or a part of it has failed
+     * @throws UsageException if no transaction is open, or if a statement of a script has failed in it, in which case
+     *     it is rolled back
      */
     static void commit(CliSession session, OutputFormat format) throws IOException {
         TransactionDatabaseProvider open = end(session);
@@ -62,13 +70,20 @@ final class SessionTransaction {
         }
     }
 
-    /** @throws UsageException if no transaction is open */
+    /**
+     * Rolls back the open transaction.
+     *
+     * @throws UsageException if no transaction is open
+     */
     static void rollback(CliSession session) throws IOException {
         session.implicitTables().endTransaction();
         end(session).transaction().rollback();
     }
 
-    /** Leaves the transaction, whether or not its end succeeds. */
+    /**
+     * Detaches the open transaction from the session, and returns its provider. The session thus leaves the transaction
+     * even if the subsequent commit or rollback fails.
+     */
     private static TransactionDatabaseProvider end(CliSession session) {
         if (session.shared() instanceof TransactionDatabaseProvider open) {
             session.share(open.outside());

@@ -22,10 +22,10 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The database of interactive mode, opened once for all of its commands. If there is none, the first command that
- * writes creates it.
+ * Keeps a data directory open for all commands of an interactive session or a {@code tx run} script. If the directory
+ * has no database, the first command that writes creates one.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class SharedDatabaseProvider implements DatabaseProvider, AutoCloseable {
     private final Path directory;
@@ -40,43 +40,45 @@ final class SharedDatabaseProvider implements DatabaseProvider, AutoCloseable {
     }
 
     /**
-     * Opens the database if there is one.
+     * Creates a provider, and opens the database if it exists.
      *
-     * @param watched whether to print a note if there is no database
+     * @param noteIfMissing whether to print a note if there is no database
      */
-    static SharedDatabaseProvider open(Path directory, Options options, ErrorOutput messages, boolean watched)
+    static SharedDatabaseProvider open(Path directory, Options options, ErrorOutput messages, boolean noteIfMissing)
             throws IOException {
         SharedDatabaseProvider source = new SharedDatabaseProvider(directory, options, messages);
         try {
             source.database(false);
         } catch (NoDatabaseException e) {
-            if (watched) {
+            if (noteIfMissing) {
                 messages.note(e.getMessage() + " yet: the first write creates it");
             }
         }
         return source;
     }
 
-    /** The commands of a session. */
+    /** The body of a session, which runs its commands on the shared database and returns an exit code. */
     interface Commands {
         int run(DatabaseProvider source) throws IOException;
     }
 
     /**
-     * Opens the database that the user has named, and shares it with all commands of a session. A transaction that is
-     * open at the end is rolled back.
+     * Opens the directory or server that the user has named, runs a session's commands on it, and returns the session's
+     * exit code. A transaction that is still open at the end is rolled back.
      *
-     * @param watched whether to print a note if there is no database
+     * @param noteIfMissing whether to print a note if there is no database
      */
-    static int share(RootCommand root, CliSession session, boolean watched, Commands commands) throws IOException {
+    static int share(RootCommand root, CliSession session, boolean noteIfMissing, Commands commands)
+            throws IOException {
         String url = root.url();
         try {
             if (url != null) {
                 DatabaseProvider source = root.server(url);
-                source.reading(Database::height); // fails now if the server cannot be reached, not at the first command
+                source.reading(Database::height); // Fail now if the server is unreachable, not at the first command.
                 return run(session, source, commands);
             }
-            try (SharedDatabaseProvider source = open(root.directory(), root.options(), session.messages(), watched)) {
+            try (SharedDatabaseProvider source =
+                    open(root.directory(), root.options(), session.messages(), noteIfMissing)) {
                 return run(session, source, commands);
             }
         } finally {

@@ -4,28 +4,34 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Splits a statement into words as a shell does: blanks separate, single quotes are literal, in double quotes a
- * backslash escapes a double quote and a backslash, elsewhere any character. A backslash before the end of a line joins
- * the next one to it. A statement that begins with {@code #} has no words.
+ * Splits a statement into words as a shell does. Whitespace separates words, and text in single quotes is literal. In
+ * double quotes, a backslash escapes only a double quote or a backslash; outside quotes, it escapes any character. A
+ * backslash before a newline joins the two lines. A statement that begins with {@code #} is a comment, and has no
+ * words.
  */
 public final class ShellWords {
-    /** A statement and the places where its words begin. */
+    /**
+     * A statement that has been split into words.
+     *
+     * @param words the words, with quotes and escapes removed
+     * @param begins the index in {@code text} at which each word begins
+     */
     public record Statement(String text, List<String> words, List<Integer> begins) {}
 
-    /** A quote that was opened is not closed, or a backslash ends the line. */
+    /** Thrown if a statement ends inside a quote, or with a backslash. */
     public static final class IncompleteStatementException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
-        private final int place;
+        private final int index;
 
-        IncompleteStatementException(String what, int place) {
+        IncompleteStatementException(String what, int index) {
             super(what);
-            this.place = place;
+            this.index = index;
         }
 
-        /** Where the quote or the backslash is. */
+        /** Returns the index in the statement of the unclosed quote or the trailing backslash. */
         int place() {
-            return place;
+            return index;
         }
     }
 
@@ -35,25 +41,25 @@ public final class ShellWords {
     private final StringBuilder word = new StringBuilder();
     private boolean inWord;
     private char quote;
-    private int opened;
+    private int quoteIndex;
 
     private ShellWords(String text) {
         this.text = text;
     }
 
     /**
-     * The words of a statement.
+     * Returns the words of a statement.
      *
-     * @throws IncompleteStatementException if it ends within a quote
+     * @throws IncompleteStatementException if the statement ends inside a quote, or with a backslash
      */
     public static List<String> split(String text) {
         return parse(text).words();
     }
 
     /**
-     * The words of a statement and their places.
+     * Returns the words of a statement, with the index at which each begins.
      *
-     * @throws IncompleteStatementException if it ends within a quote
+     * @throws IncompleteStatementException if the statement ends inside a quote, or with a backslash
      */
     public static Statement parse(String text) {
         return new ShellWords(text).run();
@@ -73,7 +79,7 @@ public final class ShellWords {
             } else if (c == '\'' || c == '"') {
                 begin(i);
                 quote = c;
-                opened = i;
+                quoteIndex = i;
             } else if (c == ' ' || c == '\t' || c == '\r' || c == '\n') {
                 end();
             } else if (c == '#' && !inWord && words.isEmpty()) {
@@ -84,13 +90,15 @@ public final class ShellWords {
             }
         }
         if (quote != 0) {
-            throw new IncompleteStatementException("the quote " + quote + " is not closed", opened);
+            throw new IncompleteStatementException("the quote " + quote + " is not closed", quoteIndex);
         }
         end();
         return new Statement(text, words, begins);
     }
 
-    /** Takes the backslash at {@code at} and what it escapes; returns the index of the last character read. */
+    /**
+     * Consumes the backslash at index {@code at} and the character after it, and returns the index of that character.
+     */
     private int escaped(int at) {
         if (at + 1 == text.length()) {
             throw new IncompleteStatementException("a backslash ends the line", at);

@@ -14,25 +14,30 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs statement after statement.
+ * Reads and runs the statements of an interactive session or a script, one after another.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class StatementLoop {
-    /** If one of these fails, an open transaction still has all its writes. */
+    /** The commands that only read. If one fails, an open transaction has lost no write, and may still commit. */
     private static final Set<String> READS = Set.of("get", "scan", "find", "history");
 
     private final CliSession session;
     private final CommandLines lines;
-    private final SessionCommand own;
+    private final SessionCommand metaCommands;
 
     StatementLoop(CliSession session, CommandLines lines) {
         this.session = session;
         this.lines = lines;
-        this.own = new SessionCommand(session);
+        this.metaCommands = new SessionCommand(session);
     }
 
-    /** Returns the exit code of the last command that failed; with {@code bail}, of the first one. */
+    /**
+     * Runs statements until the input ends or the user exits, and returns the exit code of the last failed command, or
+     * 0 if none failed.
+     *
+     * @param bail whether to stop at the first failure
+     */
     int run(boolean bail) throws IOException {
         int failed = ExitCode.DONE;
         while (!bail || failed == ExitCode.DONE) {
@@ -55,11 +60,11 @@ final class StatementLoop {
                 code = confirmQuoting(words) ? run(words) : ExitCode.NO;
             } catch (ShellWords.IncompleteStatementException e) {
                 session.messages().error(ErrorReport.text(e));
-                show(statement, e.place());
+                showFailedStatement(statement, e.place());
                 code = ExitCode.USAGE;
             } catch (UsageException e) {
                 session.messages().error(ErrorReport.text(e));
-                show(statement, -1);
+                showFailedStatement(statement, -1);
                 code = ExitCode.USAGE;
             }
             if (code != ExitCode.DONE) {
@@ -71,8 +76,9 @@ final class StatementLoop {
     }
 
     /**
-     * Warns if quoting changes a word, and returns whether the statement may run. A user at a terminal is asked first,
-     * except before a read, and in a transaction, which could time out meanwhile and can still be rolled back.
+     * Warns about probable quoting mistakes, and returns whether the statement may run. A user at a terminal is asked
+     * to confirm, with two exceptions: a read, and a statement in a transaction, which could time out during the prompt
+     * and can still be rolled back.
      */
     private boolean confirmQuoting(ShellWords.Statement statement) throws IOException {
         List<String> warnings = QuotingMistake.warnings(statement);
@@ -91,7 +97,10 @@ final class StatementLoop {
         return false;
     }
 
-    /** A user at a terminal sees the error before the commit. A script does not, and must not commit the rest. */
+    /**
+     * Marks the open transaction as failed after a script's statement other than a read has failed, so that the
+     * remaining writes cannot commit. Does nothing at a terminal, where the user sees the error before committing.
+     */
     private void failTransaction(String statement) {
         if (session.shared() instanceof TransactionDatabaseProvider open
                 && !lines.location().isEmpty()
@@ -104,13 +113,13 @@ final class StatementLoop {
         if (!SessionCommand.is(statement)) {
             return ShellWords.parse(statement);
         }
-        List<String> words = own.run(statement);
+        List<String> words = metaCommands.run(statement);
         return words == null ? null : new ShellWords.Statement(statement, words, List.of());
     }
 
     private int run(ShellWords.Statement statement) throws IOException {
         List<String> words = statement.words();
-        long begun = System.nanoTime();
+        long startNanos = System.nanoTime();
         session.refusedArgument(-1);
         int code;
         if (words.equals(List.of("help"))) {
@@ -123,7 +132,7 @@ final class StatementLoop {
         if (code != ExitCode.DONE) {
             int word = session.refusedArgument();
             List<Integer> begins = statement.begins();
-            show(
+            showFailedStatement(
                     statement.text(),
                     word < 0 || begins.isEmpty()
                             ? -1
@@ -131,19 +140,24 @@ final class StatementLoop {
                                     ? begins.get(word)
                                     : statement.text().stripTrailing().length());
         }
-        if (own.timing()) {
+        if (metaCommands.timing()) {
             session.messages()
                     .line("Time: %s ms"
-                            .formatted(String.format(Locale.ROOT, "%,.3f", (System.nanoTime() - begun) / 1e6)));
+                            .formatted(String.format(Locale.ROOT, "%,.3f", (System.nanoTime() - startNanos) / 1e6)));
         }
         return code;
     }
 
-    /** Prints the failed statement if the user cannot see it, and marks the place of the error if it is known. */
-    private void show(String statement, int place) {
+    /**
+     * Prints a failed statement with a caret under the error. If the error's position is unknown, prints the statement
+     * only if it came from a script.
+     *
+     * @param errorIndex the error's character index in the statement; -1 if unknown
+     */
+    private void showFailedStatement(String statement, int errorIndex) {
         String before = lines.location().isEmpty() ? "  " : "  " + lines.location() + ": ";
-        if (place >= 0) {
-            session.messages().line(ErrorCaret.under(before, statement, place));
+        if (errorIndex >= 0) {
+            session.messages().line(ErrorCaret.under(before, statement, errorIndex));
         } else if (!lines.location().isEmpty()) {
             session.messages().line(before + Text.printable(statement.strip()));
         }

@@ -30,10 +30,11 @@ import org.jline.utils.Signals;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lines typed at a terminal, with history and completion. The only class that loads JLine, apart from the completer.
+ * Reads statements from a terminal, with line editing, history and completion. Only this class and
+ * {@link WordCompleter} load JLine's line editor.
  *
- * <p>The history is in the user's state directory ({@code XDG_STATE_HOME}). Only its owner can read it, because lines
- * contain values. A line that begins with a space is not kept.
+ * <p>The history file is in the user's state directory ({@code XDG_STATE_HOME}). Only its owner can read it, because
+ * statements contain values. A line that begins with a space is not saved.
  */
 final class TerminalLines implements CommandLines, Confirmation.Prompter {
     private static final long POLL_MILLIS = 100;
@@ -45,20 +46,24 @@ final class TerminalLines implements CommandLines, Confirmation.Prompter {
     private final String prompt;
     private final String promptInTransaction;
 
-    /** A statement that was read instead of an answer. */
+    /**
+     * A statement that was read while a confirmation prompt awaited its answer, and that runs next; null if there is
+     * none.
+     */
     private @Nullable String pending;
 
-    /** Whether the end of input was read instead of an answer. */
+    /** Whether the input ended while a confirmation prompt awaited its answer. */
     private boolean ended;
 
     TerminalLines(CliSession session, DatabaseProvider source) throws IOException {
         this.session = session;
         this.terminal = TerminalBuilder.builder().name("blockdb-cli").build();
-        // While a line is typed, the reader handles the signal. At other times it cancels the running command.
+        // Make Ctrl-C cancel the running command. While a line is being typed, JLine's reader handles the signal
+        // instead.
         terminal.handle(Terminal.Signal.INT, signal -> session.cancellation().request());
         this.dumb = terminal.getType().startsWith(Terminal.TYPE_DUMB);
         if (dumb) {
-            // On a dumb terminal the library does not handle signals, and Ctrl-C would end the process.
+            // On a dumb terminal JLine does not handle signals, so Ctrl-C would end the process.
             Signals.register("INT", () -> terminal.raise(Terminal.Signal.INT));
         }
         LineReaderBuilder builder = LineReaderBuilder.builder()
@@ -90,7 +95,7 @@ final class TerminalLines implements CommandLines, Confirmation.Prompter {
                         (Character) null,
                         null);
             } catch (UserInterruptException e) {
-                line = null; // Ctrl-C cancels the line, not the session
+                line = null; // Ctrl-C cancels the line, not the session.
                 if (dumb) {
                     terminal.writer().println();
                 }
@@ -102,8 +107,11 @@ final class TerminalLines implements CommandLines, Confirmation.Prompter {
     }
 
     /**
-     * A statement that was sent before the question appeared comes from a script. It is no answer, and runs next.
-     * Neither is the script's end an answer, and its empty lines are skipped.
+     * Shows a confirmation prompt and returns the user's answer, or null if there is none by the deadline.
+     *
+     * <p>Input that arrived before the prompt appeared comes from a script, and counts as an answer only if it is yes
+     * or no. Its empty lines are skipped. Any other line is kept as the next statement, and the result is null, as it
+     * is when the script ends.
      */
     @Override
     public @Nullable String answer(String question, Instant deadline) throws IOException {
@@ -149,11 +157,11 @@ final class TerminalLines implements CommandLines, Confirmation.Prompter {
         return terminal.reader().peek(POLL_MILLIS) != NonBlockingReader.READ_EXPIRED;
     }
 
-    /** Returns null at the end of input. */
+    /** Reads one line without adding it to the history. Returns "no" after Ctrl-C, and null at the end of the input. */
     private @Nullable String readAnswer(String question) {
         reader.setVariable(LineReader.DISABLE_HISTORY, true);
         try {
-            // The editor draws its prompt over the one that is already shown.
+            // Return to the start of the line, so that JLine draws its prompt over the copy that is already shown.
             terminal.writer().print(dumb ? "" : "\r");
             return reader.readLine(dumb ? "" : question);
         } catch (UserInterruptException e) {
@@ -166,8 +174,8 @@ final class TerminalLines implements CommandLines, Confirmation.Prompter {
     }
 
     /**
-     * The table to show at the right end of the line, because the prompt is always the same; null for the default
-     * table.
+     * Returns the name of the current table, which is shown at the right end of the line because the prompt must not
+     * change. Returns null for the default table and on a dumb terminal.
      */
     private @Nullable String table() {
         TableName table = session.table();
@@ -184,7 +192,10 @@ final class TerminalLines implements CommandLines, Confirmation.Prompter {
         terminal.close();
     }
 
-    /** Returns the history file, and creates it if necessary. Returns null if there is no place for it. */
+    /**
+     * Returns the history file, and creates it if necessary. Returns null if the user has no state directory, or the
+     * file cannot be created with private permissions.
+     */
     private static @Nullable Path historyFile(Streams streams) {
         Path directory = StateDirectory.of(streams);
         if (directory == null) {
@@ -194,7 +205,7 @@ final class TerminalLines implements CommandLines, Confirmation.Prompter {
         try {
             Files.createDirectories(directory);
             if (Windows.IS_HOST) {
-                return file; // It inherits the rights of the user's profile.
+                return file; // The file inherits the permissions of the user's profile.
             }
             if (!Files.exists(file)) {
                 Files.createFile(
@@ -203,16 +214,19 @@ final class TerminalLines implements CommandLines, Confirmation.Prompter {
             Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
             return file;
         } catch (IOException | UnsupportedOperationException e) {
-            return null; // a session without a history is better than none
+            return null; // Run the session without a history file rather than fail.
         }
     }
 
-    /** Asks for more lines while a quote is open, and leaves the splitting to {@link ShellWords}. */
+    /**
+     * The JLine parser for statements. It requests more lines while a statement is incomplete, and splits an entered
+     * statement with {@link ShellWords}.
+     */
     private static final class ShellParser extends DefaultParser {
         @Override
         public ParsedLine parse(String line, int cursor, ParseContext context) {
             if (SessionCommand.is(line)) {
-                // A backslash is not an escape here.
+                // Split a meta-command at whitespace only, because its backslash is not an escape.
                 List<String> words =
                         List.of(line.substring(0, cursor).stripLeading().split("\\s+", -1));
                 return new Words(line, cursor, words);

@@ -12,7 +12,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code tx receipt}: prints the bundle of a transaction. */
+/**
+ * {@code tx receipt}: prints a transaction's bundle, the receipts that prove that the whole transaction was committed.
+ */
 @Command(
         name = "receipt",
         description = "Print the proof that a whole transaction was committed.",

@@ -60,7 +60,11 @@ final class TxRunCommand extends SentenceCommand {
         }
     }
 
-    /** Asks about the script's first quoting mistakes before the transaction begins, so that it cannot time out. */
+    /**
+     * Scans a script for probable quoting mistakes, asks the user to confirm the first few, and returns whether the
+     * script may run. This happens before the transaction begins, so that the transaction cannot time out during the
+     * prompt.
+     */
     private static boolean confirmQuoting(CliSession session, Path script) throws IOException {
         List<String> warnings = new ArrayList<>();
         try (InputStream in = Files.newInputStream(script)) {
@@ -72,7 +76,7 @@ final class TxRunCommand extends SentenceCommand {
                 }
             }
         } catch (ShellWords.IncompleteStatementException | UsageException malformed) {
-            return true; // The run fails at that line, reports it, and writes nothing.
+            return true; // The script will fail at the malformed line, report it, and write nothing.
         }
         return warnings.isEmpty() || Confirmation.askOrContinue(session, warnings, "Run the script anyway?");
     }

@@ -22,7 +22,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
-/** Completes the words of interactive mode: commands, options, what options take, tables and files. */
+/** Provides tab completion in interactive mode for commands, options, option values, tables and files. */
 final class WordCompleter implements Completer {
     private final CommandLine tree;
     private final DatabaseProvider source;
@@ -37,7 +37,7 @@ final class WordCompleter implements Completer {
     public void complete(LineReader reader, ParsedLine line, List<Candidate> candidates) {
         List<String> before = line.words().subList(0, line.wordIndex());
         if (SessionCommand.is(line.line())) {
-            own(before, candidates);
+            metaCommands(before, candidates);
             return;
         }
         CommandSpec command = tree.getCommandSpec();
@@ -61,7 +61,7 @@ final class WordCompleter implements Completer {
         }
     }
 
-    private void own(List<String> before, List<Candidate> candidates) {
+    private void metaCommands(List<String> before, List<Candidate> candidates) {
         List<String> names = List.of();
         if (before.isEmpty()) {
             names = SessionCommand.names();
@@ -100,13 +100,13 @@ final class WordCompleter implements Completer {
     /** Returns the positional argument that is being typed. Options and their values do not count. */
     private static @Nullable ArgSpec positional(CommandSpec command, List<String> before) {
         int index = 0;
-        boolean taken = true; // the first word is the command
+        boolean skipWord = true; // The first word is the command, not an argument.
         for (String word : before) {
             OptionSpec option = command.findOption(word);
-            if (!taken && !word.startsWith("-") && !command.name().equals(word)) {
+            if (!skipWord && !word.startsWith("-") && !command.name().equals(word)) {
                 index++;
             }
-            taken = option != null && option.arity().max() > 0;
+            skipWord = option != null && option.arity().max() > 0;
         }
         for (PositionalParamSpec each : command.positionalParameters()) {
             if (each.index().contains(index)) {
@@ -136,7 +136,7 @@ final class WordCompleter implements Completer {
                 candidates.add(new Candidate(table.name().toString()));
             }
         } catch (IOException e) {
-            return; // the command will report the error when it runs; here is no place for it
+            return; // Offer no tables. The command reports the error when it runs.
         }
     }
 }

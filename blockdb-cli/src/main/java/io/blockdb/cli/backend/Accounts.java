@@ -9,45 +9,51 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The principals of a database, in a directory or on a server: their roles, passwords and tokens. Refusals are reported
- * with the engine's own exceptions.
+ * Manages the principals of a database, in a directory or on a server: their roles, passwords and tokens. Rejected
+ * requests throw the engine's own exceptions in both cases.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public interface Accounts {
     /**
-     * A token that was just created.
+     * A newly created API token.
      *
-     * @param secret the token itself, which cannot be shown again
+     * @param secret the token's secret text, which cannot be retrieved again
      */
     record IssuedToken(ApiToken token, String secret) {
-        /** Leaves out the secret. */
+        /** Returns the token's id, and omits the secret. */
         @Override
         public String toString() {
             return "token " + token.id();
         }
     }
 
-    /** All principals, including removed ones. */
+    /** Returns all principals, including removed ones. */
     List<Principal> principals() throws IOException;
 
-    /** As {@link #principals}, with their subjects and groups. */
+    /** Returns all principals, including removed ones, with their single sign-on subjects and groups. */
     List<Account> accounts() throws IOException;
 
-    /** The tokens of all principals, including revoked ones. */
+    /** Returns the tokens of all principals, including revoked tokens. */
     List<ApiToken> tokens() throws IOException;
 
-    /** Adds a principal. */
+    /** Adds a principal with the given roles, and returns it. */
     Principal add(String name, List<Grant> grants) throws IOException;
 
     /**
      * Adds a principal that logs in by single sign-on.
      *
-     * @param issuer null for that of the server's settings
+     * @param issuer the identity provider; null for the one in the server's settings. It is required for a data
+     *     directory
      */
     Principal addSignOn(String name, @Nullable String issuer, String subject, List<Grant> grants) throws IOException;
 
-    /** Adds a principal that stands for a group. The issuer is as in {@link #addSignOn}. */
+    /**
+     * Adds a principal that represents a group of single sign-on users.
+     *
+     * @param issuer the identity provider; null for the one in the server's settings. It is required for a data
+     *     directory
+     */
     Principal addGroup(String name, @Nullable String issuer, String claim, String group, List<Grant> grants)
             throws IOException;
 
@@ -57,11 +63,11 @@ public interface Accounts {
     /** Removes a principal and erases its credentials. */
     void remove(String id) throws IOException;
 
-    /** Sets the password of a principal. The array is not kept. */
+    /** Sets the password of a principal. No reference to the array is kept. */
     void setPassword(String id, char[] password) throws IOException;
 
     /**
-     * Creates a token.
+     * Creates an API token for the principal with the given id.
      *
      * @param lifetimeSeconds how long the token is valid; 0 means until it is revoked
      */

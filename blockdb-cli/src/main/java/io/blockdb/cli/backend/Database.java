@@ -24,19 +24,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A database as the commands use it, in a directory or on a server. Errors are reported with the engine's own
- * exceptions, so that a command has the same messages and exit codes in both cases.
+ * The interface through which commands use a database, whether it is in a directory or on a server. Errors are reported
+ * with the engine's own exceptions, so that a command has the same messages and exit codes in both cases.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public interface Database extends ImportDatabase {
-    /** The author that is recorded with writes; empty if none is. */
+    /** Returns the author that is recorded with this user's writes, or an empty string if none is recorded. */
     String author() throws IOException;
 
-    /** Receipts, checkpoints and keys. Only {@link DatabaseProvider#signing} gives a database that can sign. */
+    /**
+     * Returns the interface for receipts, checkpoints and public keys. To sign, the database must come from
+     * {@link DatabaseProvider#signing}.
+     */
     Proofs proofs() throws IOException;
 
-    /** Erasures, backups and the change of keys. */
+    /** Returns the interface for erasures, backups and key rotation. */
     Maintenance maintenance() throws IOException;
 
     // ---- Writing
@@ -45,89 +48,113 @@ public interface Database extends ImportDatabase {
     @Nullable
     TableListing tablesBeforeWrite();
 
-    /** What the user may write; everything if that is unknown. */
+    /** Returns the user's write permissions. If they are unknown, the result allows everything. */
     default WritePermissions permissions() throws IOException {
         return WritePermissions.ALL;
     }
 
-    /** As {@link Store#define(List, String)}. */
+    /**
+     * Atomically changes the definition of a table, a secondary index or a legal hold.
+     * {@link Store#define(List, String)} lists the allowed combinations.
+     */
     default Commit define(List<Operation> definitions) throws IOException {
         return writable().define(definitions, "");
     }
 
-    /** As {@link Store#expiryAfter}. May be called from any thread. */
+    /**
+     * Converts a time to live to the expiry time, in microseconds since the Unix epoch, of an entry that is written
+     * now. May be called from any thread.
+     */
     default long expiryAfter(Duration lifetime) throws IOException {
         return store().expiryAfter(lifetime);
     }
 
-    /** As {@link io.blockdb.db.Retention#eraseDue}. A server does that by itself. */
+    /**
+     * Erases all values that are due for age-based erasure, and returns their number. This works only on a data
+     * directory, outside a transaction. A server erases such values in the background.
+     */
     default long eraseDue() throws IOException {
         throw new NotAllowedException("old values are erased on request only in a directory, outside of a transaction");
     }
 
-    /** Visits the erasures in the order of the erased sequences. */
+    /** Visits the erasures, ordered by the sequence of the erased entry. */
     void erasures(boolean pendingOnly, Erasure.Visitor visitor) throws IOException;
 
-    /** The principals who may use the database over a network. */
+    /** Returns the interface for managing the principals that may access the database through a server. */
     Accounts accounts() throws IOException;
 
-    /** Builds the declared indexes, unless a server does that in the background. */
+    /** Builds the declared secondary indexes. Does nothing on a server, which builds them in the background. */
     default void buildIndexes(CopyProgress progress) throws IOException {}
 
     // ---- Reading
 
-    /** The height of the newest block, or -1 if there is none. */
+    /** Returns the height of the newest block, or -1 if there is none. With shards, it is the height of shard 0. */
     default long height() throws IOException {
         return read(ReadPoint.NOW).cut().height(0);
     }
 
-    /** Every revision of a key, the newest first, including deletes and expired revisions. */
-    static List<Entry> history(StoreSnapshot moment, TableName table, byte[] key) throws IOException {
-        List<Entry> all = new ArrayList<>(
-                moment.history(table, key, 0, Integer.MAX_VALUE, Long.MAX_VALUE).revisions());
+    /** Returns every revision of a key in a snapshot, newest first, including deletes and expired revisions. */
+    static List<Entry> history(StoreSnapshot snapshot, TableName table, byte[] key) throws IOException {
+        List<Entry> all = new ArrayList<>(snapshot.history(table, key, 0, Integer.MAX_VALUE, Long.MAX_VALUE)
+                .revisions());
         Collections.reverse(all);
         return all;
     }
 
-    /** Whether the keys are spread over several ledgers. */
+    /** Returns whether the database is sharded, and this object accesses all its shards. */
     @Override
     default boolean spansShards() throws IOException {
         return false;
     }
 
-    /** Each ledger by itself, as it is now. Each has its own system tables. Needs the right to read those. */
+    /**
+     * Returns a current snapshot of each shard's ledger, or of the only ledger. Each ledger has its own system tables.
+     * The caller needs permission to read system tables.
+     */
     default List<StoreSnapshot> eachLedger() throws IOException {
         return List.of(now());
     }
 
     /**
-     * Throws if the ledger is damaged and may continue after the part that can be read, because an entry that seems to
-     * be missing may be there. A server reports this itself when it is asked for such an entry.
+     * Throws if the ledger is corrupt and may continue beyond its readable part, where a seemingly missing entry could
+     * be. Does nothing on a server, which reports the corruption itself when such an entry is requested.
      */
     default void requireWhole() throws IOException {}
 
-    /** Moves a database that is open for reading only to the present. Others are always there. */
+    /**
+     * Makes a database that is open read-only see the writes that another process has made since. Other databases are
+     * always up to date.
+     */
     default void refresh() throws IOException {}
 
-    /** Sizes, counts and heights. */
+    /** Returns the database's statistics, such as its sizes, counts and heights. */
     DatabaseStatistics statistics() throws IOException;
 
-    /** The background work of this process. A server reports its own with its health. */
+    /**
+     * Returns the status of the background tasks in this process. The list is empty for a server, which includes its
+     * tasks in its health report.
+     */
     default List<DutyStatus> duties() throws IOException {
         return List.of();
     }
 
     // ---- Proving
 
-    /** The receipt of an entry, or null if this database must be opened for signing first. */
+    /**
+     * Returns the receipt of an entry. For a data directory, returns null if no signed checkpoint covers the entry yet;
+     * the database must then be opened for signing.
+     */
     default @Nullable Receipt coveredReceipt(EntryKey entry) throws IOException {
         return proofs().receipt(entry);
     }
 
-    /** Prepares the proofs of a proved table, unless a server does that in the background. */
+    /**
+     * Builds the data needed for state proofs of a proved table. Does nothing on a server, which builds it in the
+     * background.
+     */
     default void buildProofs(TableName table, CopyProgress progress) throws IOException {}
 
-    /** Finds what to print beside the answer to a read. */
+    /** Returns the finder of warnings to print with a read's result, about expired records and recording gaps. */
     default ReadNotes.Finder notes() throws IOException {
         return ReadNotes.Finder.forCommandLine(store());
     }

@@ -9,17 +9,17 @@ import org.jspecify.annotations.Nullable;
 
 /** Provides the database to a command: opened for this command alone, or shared by the session. */
 public interface DatabaseProvider {
-    /** The work of a command on an open database. */
+    /** A command's operation on an open database. */
     interface Work<T> {
-        /** Does the work. It must not close the database; the source does. */
+        /** Runs the operation. It must not close the database, which belongs to the provider. */
         T with(Database db) throws IOException;
     }
 
-    /** The directory of the database, or null if the database is on a server. */
+    /** Returns the data directory, or null if the database is on a server. */
     @Nullable
     Path directory();
 
-    /** Runs work that only reads. The directory must hold a database, and no byte of it changes. */
+    /** Runs work that only reads. The database must exist, and none of its files is modified. */
     <T> T reading(Work<T> work) throws IOException;
 
     /** Runs work that writes. If there is no database, one is created. */
@@ -29,14 +29,14 @@ public interface DatabaseProvider {
     <T> T signing(Work<T> work) throws IOException;
 
     /**
-     * Runs work that writes very much. If the source opens the database for this work alone, a single write may not be
-     * on disk when it returns, but all writes are on disk when this method returns or throws.
+     * Runs a bulk load. If the provider opens the database for this work alone, individual writes may return before
+     * they are synced, but all writes are durable when this method returns or throws.
      */
     <T> T loading(Work<T> work) throws IOException;
 
-    /** The statistics of the database. If there is no database, one is created first. */
+    /** Returns the database's statistics. If there is no database, one is created first. */
     DatabaseStatistics stats() throws IOException;
 
-    /** Verifies the database as it is on the disk. */
+    /** Verifies the database's files on disk. */
     VerifyReport verify(VerifyScope scope, VerifyProgress progress) throws IOException;
 }

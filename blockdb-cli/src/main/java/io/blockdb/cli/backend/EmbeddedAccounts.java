@@ -16,9 +16,9 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The principals of a database that is open in this process. No author is recorded. */
+/** Manages the principals of a database that is open in this process. Changes are recorded without an author. */
 public final class EmbeddedAccounts implements Accounts {
-    private static final String NOBODY = "";
+    private static final String NO_AUTHOR = "";
 
     private final Principals principals;
     private final InstantSource clock;
@@ -45,19 +45,19 @@ public final class EmbeddedAccounts implements Accounts {
 
     @Override
     public Principal add(String name, List<Grant> grants) throws IOException {
-        return principals.add(name, grants, NOBODY);
+        return principals.add(name, grants, NO_AUTHOR);
     }
 
     @Override
     public Principal addSignOn(String name, @Nullable String issuer, String subject, List<Grant> grants)
             throws IOException {
-        return principals.addSignOn(new Identity(required(issuer, "--subject"), subject, name), grants, NOBODY);
+        return principals.addSignOn(new Identity(required(issuer, "--subject"), subject, name), grants, NO_AUTHOR);
     }
 
     @Override
     public Principal addGroup(String name, @Nullable String issuer, String claim, String group, List<Grant> grants)
             throws IOException {
-        return principals.addGroup(name, new Group(required(issuer, "--group"), claim, group), grants, NOBODY);
+        return principals.addGroup(name, new Group(required(issuer, "--group"), claim, group), grants, NO_AUTHOR);
     }
 
     private static String required(@Nullable String issuer, String option) {
@@ -69,30 +69,30 @@ public final class EmbeddedAccounts implements Accounts {
 
     @Override
     public Principal change(String id, List<Grant> granted, List<Grant> revoked) throws IOException {
-        principals.changeGrants(id, granted, revoked, NOBODY);
+        principals.changeGrants(id, granted, revoked, NO_AUTHOR);
         return Objects.requireNonNull(principals.find(id));
     }
 
     @Override
     public void remove(String id) throws IOException {
-        principals.remove(id, NOBODY);
+        principals.remove(id, NO_AUTHOR);
     }
 
     @Override
     public void setPassword(String id, char[] password) throws IOException {
-        principals.setPassword(id, password, PasswordHash.ROUNDS, NOBODY);
+        principals.setPassword(id, password, PasswordHash.ROUNDS, NO_AUTHOR);
     }
 
     @Override
     public IssuedToken createToken(String id, String label, long lifetimeSeconds) throws IOException {
         long now = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
         long expiresAt = lifetimeSeconds == 0 ? 0 : now + lifetimeSeconds * 1_000_000;
-        Principals.Issued issued = principals.createToken(id, label, expiresAt, NOBODY);
+        Principals.Issued issued = principals.createToken(id, label, expiresAt, NO_AUTHOR);
         return new IssuedToken(issued.token(), issued.text().reveal());
     }
 
     @Override
     public void revokeToken(ApiToken token) throws IOException {
-        principals.revokeToken(token.principal(), token.id(), NOBODY);
+        principals.revokeToken(token.principal(), token.id(), NO_AUTHOR);
     }
 }

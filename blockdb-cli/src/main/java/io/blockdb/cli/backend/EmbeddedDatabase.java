@@ -51,15 +51,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A database that is open in this process. Whoever opened it closes it.
+ * Adapts a {@link BlockDb} that is open in this process to the interface that commands use. The caller remains
+ * responsible for closing it.
  *
- * <p>Threading: as {@link BlockDb}.
+ * <p>Threading: as thread-safe as the underlying {@link BlockDb}.
  */
 public final class EmbeddedDatabase implements Database, Maintenance, Replica {
     private final BlockDb db;
     private final ReadHook beforeReading;
 
-    /** Runs before keys or tables are read. */
+    /**
+     * A callback that runs before each read of keys or tables, for example to warn that the directory holds only one
+     * shard.
+     */
     interface ReadHook {
         void run() throws IOException;
     }
@@ -84,7 +88,10 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
         return new LocalStore(this);
     }
 
-    /** Only the cluster knows which shard gets a write. */
+    /**
+     * Returns the store for writing. Throws if the directory holds one shard, because only the cluster can route a
+     * write to the right shard.
+     */
     @Override
     public Store writable() throws IOException {
         SingleShardGuard.refuse(db, "write");
@@ -144,7 +151,7 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
 
     @Override
     public ErasedValue erase(
-            TableName table, byte[] key, long sequence, String reason, String author, @Nullable Duration patience)
+            TableName table, byte[] key, long sequence, String reason, String author, @Nullable Duration timeout)
             throws IOException {
         Commit commit = db.erase(table, key, sequence, reason, author);
         db.awaitErased(commit);
@@ -153,7 +160,7 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
 
     @Override
     public ErasedRecord eraseRevisions(
-            TableName table, byte[] key, RevisionScope scope, String reason, String author, @Nullable Duration patience)
+            TableName table, byte[] key, RevisionScope scope, String reason, String author, @Nullable Duration timeout)
             throws IOException {
         ErasedRevisions done = db.eraseRevisions(table, key, scope, reason, author);
         Commit last = done.last();
@@ -216,7 +223,10 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
         return proofs().isCovered(entry) ? proofs().receiptAtSequence(entry) : null;
     }
 
-    /** The receipt of an entry under the {@link #endorsed} checkpoint. */
+    /**
+     * Returns an entry's receipt against a checkpoint that has the requested cosignatures or time stamp.
+     * {@link #endorsed} selects that checkpoint.
+     */
     public Receipt endorsedReceipt(Path directory, EntryKey entry, Wanted wanted) throws IOException {
         return db.receipt(
                 entry.sequence(),
@@ -224,9 +234,10 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
     }
 
     /**
-     * A checkpoint that covers a block, with what a server's anchors have left in the data directory.
+     * Returns a checkpoint that covers a block and has the requested witness cosignatures or time stamp. It is taken
+     * from the anchor records that a server has stored in the data directory. Throws if there is none.
      *
-     * @param directory that of this database, which may be a shard in a member's
+     * @param directory this database's directory, which may be a shard's subdirectory in a member's data directory
      */
     public Checkpoint endorsed(Path directory, long height, Wanted wanted) throws IOException {
         Path parent = directory.toAbsolutePath().normalize().getParent();
@@ -242,13 +253,16 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
         return found;
     }
 
-    /** An evidence file, with what a server's anchors have left in the data directory. */
+    /**
+     * Creates an evidence file for the selected records' histories. It includes the anchor records that a server has
+     * stored in the data directory.
+     */
     public byte[] evidence(Path directory, EvidenceSelection selection, boolean complete, boolean withBreaks)
             throws IOException {
         prepareEvidence(selection.table(), complete);
         EvidencePage page = EvidencePage.current();
         List<AnchoredCheckpoint> anchors = anchors(directory);
-        long made = db.snapshot().timeMicros();
+        long createdAtMicros = db.snapshot().timeMicros();
         EvidenceWriter writer = new EvidenceWriter(
                 this, EvidenceWriter.Cosigners.NONE, selection, EvidenceRights.EVERYTHING, EvidenceWriter.BYTES_MAX);
         byte[] part = withBreaks
@@ -256,15 +270,18 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
                         db::checkpoint,
                         anchors,
                         page.hash(),
-                        made,
+                        createdAtMicros,
                         complete,
                         new LocalStore(this).recording(selection.table(), null, ReadPoint.NOW),
                         true)
-                : writer.write(db.checkpoint(), anchors, page.hash(), made, complete);
+                : writer.write(db.checkpoint(), anchors, page.hash(), createdAtMicros, complete);
         return page.around(List.of(part));
     }
 
-    /** The evidence file that answers a question. With breaks it has version 4. */
+    /**
+     * Creates an evidence file with the result of a query. If it includes recording gaps ({@code withBreaks}), the file
+     * has format version 4.
+     */
     public byte[] evidence(Path directory, EvidenceQuestion question, boolean complete, boolean withBreaks)
             throws IOException {
         prepareEvidence(question.table(), complete);
@@ -290,7 +307,7 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
             try {
                 db.provedTables().build(name, (done, total) -> {});
             } catch (ReadOnlyException e) {
-                // The file goes without the proofs that need a new root, and its verdict says so.
+                // The file then lacks the state proofs that need a new table root, and its verdict says so.
             }
         }
     }
@@ -317,8 +334,8 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
     }
 
     @Override
-    public BackupReport backup(Path directory, BackupOptions how, CopyProgress progress) throws IOException {
+    public BackupReport backup(Path directory, BackupOptions options, CopyProgress progress) throws IOException {
         SingleShardGuard.refuse(db, "back up all shards");
-        return db.backup(directory, how, progress);
+        return db.backup(directory, options, progress);
     }
 }

@@ -12,13 +12,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far a ledger is signed, and since when. The time is that of the file {@code keys/ANCHOR}, which is written with
- * each signature.
+ * Reports how many blocks of a ledger are signed, and when the last checkpoint was signed. That time is the
+ * modification time of {@code keys/ANCHOR}, which is written with each signature.
  */
 public final class LastSignature {
     private LastSignature() {}
 
-    /** When a checkpoint was signed last, in microseconds since the Unix epoch, or null if none was. */
+    /**
+     * Returns when the last checkpoint was signed, in microseconds since the Unix epoch; null if none was signed or
+     * {@code keys/ANCHOR} is missing.
+     */
     public static @Nullable Long micros(Stats stats) {
         if (stats.signedBlocks() == 0) {
             return null;
@@ -33,16 +36,19 @@ public final class LastSignature {
         }
     }
 
-    /** The newest checkpoint as text. */
+    /**
+     * Describes the newest checkpoint for the user: how many blocks it covers, when it was signed, and how many blocks
+     * have followed.
+     */
     public static String text(DatabaseStatistics statistics) {
         Stats stats = statistics.stats();
         if (stats.signedBlocks() == 0) {
             return "no checkpoint yet";
         }
         Long micros = statistics.signedAt();
-        long since = stats.blocks() - stats.signedBlocks();
+        long unsignedBlocks = stats.blocks() - stats.signedBlocks();
         return "the first " + CountFormat.format(stats.signedBlocks(), "block")
                 + (micros == null ? "" : ", last at " + TableRows.time(micros))
-                + (since > 0 ? "; " + CountFormat.format(since, "block") + " since" : "");
+                + (unsignedBlocks > 0 ? "; " + CountFormat.format(unsignedBlocks, "block") + " since" : "");
     }
 }

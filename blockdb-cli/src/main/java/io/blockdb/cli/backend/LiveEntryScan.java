@@ -15,10 +15,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A first pass over the whole ledger, which finds out which entries are current. Keeps the keys of versioned tables and
- * their newest entries in memory. Keys of write-once tables have only one entry.
+ * The result of a first pass over the whole ledger, with which a second pass can tell which entries are live or erased.
+ * It keeps each key of a versioned table in memory, with the sequence of its newest entry. Keys of write-once tables
+ * are not kept, because they have only one entry.
  *
- * <p>Threading: immutable after it was made.
+ * <p>Threading: immutable once {@link #of} has returned.
  */
 public final class LiveEntryScan {
     private static final TableName TABLES = TableName.of("_tables");
@@ -30,7 +31,10 @@ public final class LiveEntryScan {
     /** The sequence of the newest entry of each key, for each versioned table. */
     private final Map<TableName, Map<ByteBuffer, Long>> newest = new HashMap<>();
 
-    /** The erased values: a bitmap for each page of sequences that has any. */
+    /**
+     * The sequences of the erased entries, as a sparse bitmap: one {@code BitSet} for each range of {@code PAGE}
+     * sequences that contains any.
+     */
     private final Map<Long, BitSet> erased = new HashMap<>();
 
     private LiveEntryScan(long timeMicros) {
@@ -39,28 +43,27 @@ public final class LiveEntryScan {
     }
 
     /**
-     * Reads the first entries of the ledger, but all erasures.
-     *
-     * @param count of entries
+     * Scans the ledger. Only the first {@code count} entries determine which entries are live, but erasures are
+     * collected from the whole ledger.
      */
     public static LiveEntryScan of(BlockDb db, long count) throws IOException {
         try (LedgerEntries entries = db.ledgerEntries(Long.MAX_VALUE)) {
-            LiveEntryScan survey = new LiveEntryScan(entries.timeMicros());
+            LiveEntryScan scan = new LiveEntryScan(entries.timeMicros());
             while (entries.next()) {
                 if (entries.table().equals(ERASURES)) {
                     long sequence = ByteBuffer.wrap(entries.key()).getLong();
-                    survey.erased
+                    scan.erased
                             .computeIfAbsent(sequence / PAGE, page -> new BitSet())
                             .set(Math.floorMod(sequence, PAGE));
                 } else if (entries.sequence() < count) {
-                    survey.note(entries);
+                    scan.track(entries);
                 }
             }
-            return survey;
+            return scan;
         }
     }
 
-    private void note(LedgerEntries entries) throws IOException {
+    private void track(LedgerEntries entries) throws IOException {
         TableName table = entries.table();
         TableInfo created = table.equals(TABLES) ? entries.tableInfo() : null;
         if (created != null) {
@@ -76,14 +79,21 @@ public final class LiveEntryScan {
         }
     }
 
-    /** The tables, sorted by name. */
+    /**
+     * Returns the tables, sorted by name.
+     *
+     * @param only the single table to return; null for all
+     */
     public List<TableInfo> tables(@Nullable TableName only) {
         return tables.values().stream()
                 .filter(info -> only == null || info.name().equals(only))
                 .toList();
     }
 
-    /** Whether reading the key returns this entry: it is the newest one, not a delete, and not expired. */
+    /**
+     * Returns whether an entry is live: it is its key's newest entry, is not a delete, and has not expired. Entries of
+     * system tables never count as live.
+     */
     public boolean isLive(LedgerEntries entry) {
         if (entry.table().isSystem()
                 || entry.isDelete()

@@ -3,11 +3,18 @@ package io.blockdb.cli.backend;
 import io.blockdb.service.ErrorCode;
 import java.io.IOException;
 
-/** The user may not do what was requested. Nothing was done. */
+/**
+ * Thrown if an operation is not permitted for this user or in this state, or the user has declined it. Nothing was
+ * changed.
+ */
 public final class NotAllowedException extends IOException implements ErrorCode.Source {
     private static final long serialVersionUID = 1L;
 
-    /** @param message what may not be done, by whom, and what to do */
+    /**
+     * Creates the exception.
+     *
+     * @param message says what is not allowed, for whom, and what to do instead
+     */
     public NotAllowedException(String message) {
         super(message);
     }

@@ -15,11 +15,14 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Opens the directory for one command and closes it again. Nothing is signed unless the command asks for it, because
- * signing would make a command take a third longer (docs/internals/decisions/signing.md).
+ * Opens a data directory for one operation of a command, and closes it afterwards. No checkpoint is signed unless the
+ * command requests one, because signing would make a command take a third longer (docs/internals/decisions/signing.md).
  */
 public final class OneShotDatabaseProvider implements DatabaseProvider {
-    /** How much of a long write a power failure may lose while the write is not yet reported as done. */
+    /**
+     * The minimum interval between WAL syncs during a bulk load. A power failure may lose the writes of the last
+     * interval, but only before the load is reported as done.
+     */
     private static final long LOADING_SYNC_MILLIS = 1000;
 
     private final Path directory;
@@ -38,7 +41,10 @@ public final class OneShotDatabaseProvider implements DatabaseProvider {
         return directory;
     }
 
-    /** A provider for each shard in the directory. If there is no shard below it, that is the directory itself. */
+    /**
+     * Returns a provider for each shard that the data directory holds, or just this provider if the directory has no
+     * shard subdirectories.
+     */
     public List<DatabaseProvider> shards() {
         ShardDirectories shards = new ShardDirectories(directory, options);
         List<Integer> held = shards.held();
@@ -95,10 +101,10 @@ public final class OneShotDatabaseProvider implements DatabaseProvider {
         return options.withReadOnly(true).withCreateIfMissing(false);
     }
 
-    private <T> T with(Options how, Work<T> work) throws IOException {
-        try (BlockDb db = BlockDb.open(directory, how)) {
+    private <T> T with(Options openOptions, Work<T> work) throws IOException {
+        try (BlockDb db = BlockDb.open(directory, openOptions)) {
             reportRecovery(db, messages);
-            warnOfKeyInTrial(directory, how, messages);
+            warnOfKeyInTrial(directory, openOptions, messages);
             try {
                 return work.with(new EmbeddedDatabase(
                         db, () -> shardNoted = shardNoted || SingleShardGuard.note(db, directory, messages)));
@@ -108,28 +114,35 @@ public final class OneShotDatabaseProvider implements DatabaseProvider {
         }
     }
 
-    /** The command line has no log, so it prints this warning of the engine, also after a command that has failed. */
+    /**
+     * Prints the engine's warning, if there is one, that earlier releases can no longer open the ledger. The command
+     * line has no log in which it would appear. Call this even after a failed command.
+     */
     public static void warnOfNoDowngrade(BlockDb db, ErrorOutput messages) {
         db.shard().takeDowngradeWarning().ifPresent(messages::warning);
     }
 
-    /** The settings of the original often reach a trial by mistake, through the environment or a file. */
-    public static void warnOfKeyInTrial(Path directory, Options how, ErrorOutput messages) throws IOException {
-        if (!how.readOnly()
-                && (how.signer() != null || how.signingKey() != null)
+    /**
+     * Warns if a detached copy is opened for writing with a configured signing key, because signing with the original's
+     * key would create a fork. The original's settings often reach such a copy by mistake, through the environment or a
+     * file.
+     */
+    public static void warnOfKeyInTrial(Path directory, Options openOptions, ErrorOutput messages) throws IOException {
+        if (!openOptions.readOnly()
+                && (openOptions.signer() != null || openOptions.signingKey() != null)
                 && MemberFiles.isDetached(MemberFiles.dataDirectoryOf(directory))) {
             messages.warning(
                     "this is a detached copy, but the setting signer or signing_key gives it a key. Signing with the original's key creates a fork: remove that setting, and do not distribute proofs from this copy");
         }
     }
 
-    /** Prints what had to be recovered when the database was opened, and whether it is only one shard. */
+    /** Prints what recovery did when the database was opened, and a note if the directory holds only one shard. */
     public static void report(BlockDb db, Path directory, ErrorOutput messages) throws IOException {
         reportRecovery(db, messages);
         SingleShardGuard.note(db, directory, messages);
     }
 
-    /** Prints what had to be recovered when the database was opened. */
+    /** Prints what recovery did when the database was opened. */
     public static void reportRecovery(BlockDb db, ErrorOutput messages) {
         for (String note : db.recoveryNotes()) {
             messages.line("Recovery: " + Text.printable(note));

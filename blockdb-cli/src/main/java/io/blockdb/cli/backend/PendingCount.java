@@ -3,13 +3,20 @@ package io.blockdb.cli.backend;
 import io.blockdb.service.Task;
 import java.io.IOException;
 
-/** Waits for the count of a long period, which a database makes in several calls. */
+/**
+ * Retries a request for which the database must count the entries of a long period. The database counts only a limited
+ * number per call, and fails with a "pending" error until it has finished.
+ */
 public final class PendingCount {
     private PendingCount() {}
 
-    /** Repeats work as long as it fails with a count that makes progress. */
+    /**
+     * Runs work, and retries it as long as it fails with a pending count whose progress message differs from the
+     * previous one.
+     */
     public static <T> T repeat(Task<T> work) throws IOException {
-        // The next member or shard may pass the same numbers, so only a direct repetition shows a standstill.
+        // Compare only with the previous message: the next member or shard may report the same numbers as an earlier
+        // one, so only an immediate repeat shows a stall.
         for (String last = ""; ; ) {
             try {
                 return work.run();

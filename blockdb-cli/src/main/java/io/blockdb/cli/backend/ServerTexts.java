@@ -3,46 +3,64 @@ package io.blockdb.cli.backend;
 import java.util.regex.Pattern;
 
 /**
- * The English texts by which the command line decides. Released command lines read them too, so a server never changes
- * these words. A new decision needs a code or a field instead.
+ * Recognises server errors that the command line can identify only by their English message. Released command lines
+ * match these messages too, so servers must never change them. New cases must use an error code or a field instead.
  */
 public final class ServerTexts {
-    /** Begins the refusal to replace a key that the database still has. */
+    /**
+     * The start of the error message that rejects replacing a lost signing key, because the database still has that
+     * key.
+     */
     public static final String NO_KEY_IS_LOST = "no key is lost";
 
     private ServerTexts() {}
 
-    // ---- What every release says only in words
+    // ---- Errors that all releases identify only by their message
 
-    /** Tells an absent key from an absent moment, which has the same code. */
+    /**
+     * Returns whether a NOT_FOUND error means that the key is absent. A snapshot that does not exist has the same error
+     * code.
+     */
     public static boolean saysKeyIsAbsent(Exception notFound) {
         return message(notFound).startsWith("Key ");
     }
 
-    public static boolean saysNoKeyIsLost(Exception refusal) {
-        return message(refusal).startsWith(NO_KEY_IS_LOST);
+    public static boolean saysNoKeyIsLost(Exception rejection) {
+        return message(rejection).startsWith(NO_KEY_IS_LOST);
     }
 
-    /** Whether a count has paused. The message then says how far it has come. */
+    /**
+     * Returns whether an error says that an entry count is unfinished, and continues on a retry. The message then
+     * includes the count's progress.
+     */
     static boolean saysCountIsPending(Exception failure) {
         return Pattern.compile("is pending: \\d").matcher(message(failure)).find();
     }
 
-    // ---- What only an older server says
+    // ---- Errors that only older servers return
 
-    /** A server of 0.3.0 can only rotate its key in one step. */
-    public static boolean saysPrepareIsUnknown(Exception refusal) {
-        return message(refusal).contains("unknown field 'prepare'");
+    /**
+     * Returns whether the server rejected a request to prepare a signing key. Release 0.3.0 can only rotate its key in
+     * one step.
+     */
+    public static boolean saysPrepareIsUnknown(Exception rejection) {
+        return message(rejection).contains("unknown field 'prepare'");
     }
 
-    /** A server of 0.4.0 cannot leave out the bookkeeping. */
-    public static boolean saysHideBookkeepingIsUnknown(Exception refusal) {
-        return message(refusal).contains("hide_bookkeeping");
+    /**
+     * Returns whether the server rejected the parameter {@code hide_bookkeeping}. Release 0.4.0 cannot hide the
+     * connector's routine entries.
+     */
+    public static boolean saysHideBookkeepingIsUnknown(Exception rejection) {
+        return message(rejection).contains("hide_bookkeeping");
     }
 
-    /** A server of 0.4.0 lets nobody choose the version of an evidence file. */
-    public static boolean saysVersionIsUnknown(Exception refusal) {
-        return message(refusal).contains("unknown query parameter 'version'");
+    /**
+     * Returns whether the server rejected the parameter {@code version}. Release 0.4.0 offers no choice of evidence
+     * file version.
+     */
+    public static boolean saysVersionIsUnknown(Exception rejection) {
+        return message(rejection).contains("unknown query parameter 'version'");
     }
 
     private static String message(Exception failure) {

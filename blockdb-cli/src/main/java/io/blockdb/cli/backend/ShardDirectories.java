@@ -18,18 +18,21 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** The shards in the data directory of a member: shard 0 is the directory itself, and shard N is {@code shards/N}. */
+/**
+ * Locates and opens the shards in a member's data directory. Shard 0 is the directory itself, and shard N is
+ * {@code shards/N}.
+ */
 public final class ShardDirectories {
     private final Path root;
     private final Options options;
 
-    /** The shards in a directory. They are only ever opened for reading. */
+    /** Creates read-only access to the shards in a data directory. */
     public ShardDirectories(Path root, Options options) {
         this.root = root;
         this.options = options.withReadOnly(true).withCreateIfMissing(false);
     }
 
-    /** The shards that are here, in their order. */
+    /** Returns the indexes of the shards that this data directory holds, in ascending order. */
     public List<Integer> held() {
         return IntStream.range(0, ShardLayout.SHARDS_MAX)
                 .filter(shard -> Files.isDirectory(directory(shard)))
@@ -45,13 +48,19 @@ public final class ShardDirectories {
         return options(options, shard);
     }
 
-    /** The options of a shard, from those of the whole directory. */
+    /**
+     * Derives a shard's options from those of the whole data directory. A configured anchor path gets the suffix
+     * {@code .shard-N}, except for shard 0.
+     */
     public static Options options(Options options, int shard) {
         Path anchor = options.anchorPath();
         return anchor == null || shard == 0 ? options : options.withAnchorPath(Path.of(anchor + ".shard-" + shard));
     }
 
-    /** The layout, which every shard has. Null if none of them can be opened. */
+    /**
+     * Reads the shard layout, of which every shard has a copy. Returns null if the database is not sharded, or no shard
+     * can be opened.
+     */
     public @Nullable ShardLayout layout() {
         return held().stream()
                 .sorted(Comparator.reverseOrder())
@@ -69,11 +78,14 @@ public final class ShardDirectories {
         try (BlockDb db = open(shard)) {
             return Optional.ofNullable(db.shard().layout());
         } catch (IOException e) {
-            return Optional.empty(); // Verifying the shard reports the cause.
+            return Optional.empty(); // Try the next shard. Verifying this one reports the cause.
         }
     }
 
-    /** Refuses checkpoints that no shard here can be compared with. */
+    /**
+     * Throws a {@link UsageException} if one of the given checkpoints belongs to a shard that this data directory does
+     * not hold.
+     */
     public void check(List<RootClaim> claims, ShardLayout layout) {
         for (RootClaim claim : claims) {
             int shard = ShardReport.shardOf(claim, layout);

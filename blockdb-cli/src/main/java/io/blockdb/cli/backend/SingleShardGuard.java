@@ -13,11 +13,14 @@ import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps a user from taking one shard for the whole database. */
+/**
+ * Prevents a user from mistaking one shard for the whole database: it rejects writes and similar operations, and prints
+ * a note on reads.
+ */
 public final class SingleShardGuard {
     private SingleShardGuard() {}
 
-    /** Says which shard a directory holds. Null if it holds a whole database. */
+    /** Returns a message that says which shard the open ledger is, or null if the database is not sharded. */
     private static @Nullable String describe(BlockDb db) throws IOException {
         ShardLayout layout = db.shard().layout();
         return layout == null
@@ -26,13 +29,20 @@ public final class SingleShardGuard {
                         + layout.shardOf(Objects.requireNonNull(db.engine().ledgerId())) + " of " + layout.count();
     }
 
-    /** Whether a directory has other shards in it or beside it. */
+    /**
+     * Returns whether a directory looks like a shard's: it has a subdirectory {@code shards}, or its parent has that
+     * name.
+     */
     private static boolean isAmongShards(Path directory) {
         Path parent = directory.toAbsolutePath().normalize().getParent();
         return Files.isDirectory(directory.resolve("shards")) || (parent != null && parent.endsWith("shards"));
     }
 
-    /** Throws if the directory holds a shard, or if its layout cannot be read. */
+    /**
+     * Throws if the open ledger is one shard of a sharded database, or if its shard layout cannot be read.
+     *
+     * @param action what the user tried to do, for the error message
+     */
     static void refuse(BlockDb db, String action) throws IOException {
         String shard = describe(db);
         if (shard != null) {
@@ -40,13 +50,13 @@ public final class SingleShardGuard {
         }
     }
 
-    /** Prints a note if the directory holds a shard. Returns whether it does. */
+    /** Prints a note if the open ledger is only one shard, and returns whether it is. */
     static boolean note(BlockDb db, Path directory, ErrorOutput messages) throws IOException {
         String shard;
         try {
             shard = describe(db);
         } catch (IndexBehindException | CorruptionException e) {
-            // The lookup can fail in a database without shards too, so only the directories can tell.
+            // Reading the layout can also fail in an unsharded database, so fall back on the directory structure.
             shard = isAmongShards(directory) ? "the ledger of this directory is only one shard" : null;
         }
         if (shard != null) {
@@ -55,7 +65,9 @@ public final class SingleShardGuard {
         return shard != null;
     }
 
-    /** Prints a note if a server shows a table of shard 0 only. */
+    /**
+     * Prints a note if a system table of a sharded database is read, because the server returns only shard 0's copy.
+     */
     public static void note(Database db, TableName table, ErrorOutput messages) throws IOException {
         if (table.isSystem() && db.spansShards()) {
             messages.note("each shard has its own table '" + table + "'; showing shard 0");

@@ -9,6 +9,6 @@ import java.util.List;
  * @param implicitTables whether a write creates a table that does not exist
  */
 public record TableListing(List<TableName> names, boolean implicitTables) {
-    /** The tables of a database that the first write will create. */
+    /** The listing for a database that does not exist yet: only the default table, with implicit creation allowed. */
     public static final TableListing OF_NEW_DATABASE = new TableListing(List.of(TableName.DEFAULT), true);
 }

@@ -26,26 +26,34 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A database with an open transaction: commands read and write keys in the transaction. Whatever else would change the
- * database is refused until the transaction has ended.
+ * The view of a database in which commands read and write keys through an open transaction. All other changes to the
+ * database are rejected until the transaction has ended.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class TransactionDatabase implements Database {
-    private static final Commit NOT_YET = new Commit(-1, 0, -1, Hash.ZERO, 0, false);
+    private static final Commit UNCOMMITTED = new Commit(-1, 0, -1, Hash.ZERO, 0, false);
 
     private final Database outside;
     private final Tx transaction;
     private final boolean onlyReads;
 
-    /** @param onlyReads whether the command changes nothing. Only then does it get the proofs that exist already */
+    /**
+     * Creates the view for one command.
+     *
+     * @param onlyReads whether the command changes nothing. Only such a command may call {@link #proofs}, to get the
+     *     proofs that already exist
+     */
     TransactionDatabase(Database outside, Tx transaction, boolean onlyReads) {
         this.onlyReads = onlyReads;
         this.outside = outside;
         this.transaction = transaction;
     }
 
-    /** Writes in the transaction. The result has the height -1, because the entries do not exist yet. */
+    /**
+     * Checks a batch's conditions, and buffers its writes in the transaction. Returns a placeholder commit with the
+     * height -1, because the entries do not exist yet.
+     */
     @Override
     public Commit write(WriteBatch batch) throws IOException {
         if (!batch.author().isEmpty()) {
@@ -62,7 +70,7 @@ public final class TransactionDatabase implements Database {
                 transaction.delete(delete.table(), delete.key());
             }
         }
-        return NOT_YET;
+        return UNCOMMITTED;
     }
 
     private void check(Condition condition) throws IOException {
@@ -84,7 +92,7 @@ public final class TransactionDatabase implements Database {
         return new TransactionSnapshot(outside.now(), transaction);
     }
 
-    /** The refusal of what cannot be part of a transaction. */
+    /** Returns the exception for a command that cannot run while a transaction is open. */
     public static NotAllowedException refused() {
         return new NotAllowedException(
                 "this command does not work while a transaction is open: commit or rollback first");
@@ -150,7 +158,7 @@ public final class TransactionDatabase implements Database {
         return outside.coveredReceipt(entry);
     }
 
-    /** A proof of state would not show the writes of the transaction. */
+    /** Always throws, because a state proof would not reflect the transaction's uncommitted writes. */
     @Override
     public void buildProofs(TableName table, CopyProgress progress) throws IOException {
         throw refused();

@@ -9,9 +9,9 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The database of a session while a transaction is open. All commands run in the transaction.
+ * The provider that a session uses while a transaction is open, so that all commands run in that transaction.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class TransactionDatabaseProvider implements DatabaseProvider {
     private final DatabaseProvider outside;
@@ -23,12 +23,12 @@ public final class TransactionDatabaseProvider implements DatabaseProvider {
         this.transaction = transaction;
     }
 
-    /** Begins a transaction in the given way. */
+    /** Begins a transaction by running {@code begin} on the session's database, and returns a provider for it. */
     public static TransactionDatabaseProvider begin(DatabaseProvider outside, Work<Tx> begin) throws IOException {
         return new TransactionDatabaseProvider(outside, outside.writing(begin));
     }
 
-    /** The database without the transaction. */
+    /** Returns the underlying provider, whose work runs outside the transaction. */
     public DatabaseProvider outside() {
         return outside;
     }
@@ -37,12 +37,18 @@ public final class TransactionDatabaseProvider implements DatabaseProvider {
         return transaction;
     }
 
-    /** Notes the place in a script at which a write may have been lost. The first one counts. */
+    /**
+     * Marks the transaction as failed, because the statement at a script location may have lost a write. Only the first
+     * location is kept.
+     */
     public void failAt(String location) {
         failedAt = failedAt == null ? location : failedAt;
     }
 
-    /** Null if the transaction may be committed. */
+    /**
+     * Returns the script location of the first failed statement, such as {@code line 7}, or null if the transaction may
+     * be committed.
+     */
     public @Nullable String failedAt() {
         return failedAt;
     }
@@ -67,7 +73,7 @@ public final class TransactionDatabaseProvider implements DatabaseProvider {
         return writing(work);
     }
 
-    /** An import remembers how far it came, which would be wrong after a rollback. */
+    /** Always throws. A bulk import records its progress, which would be wrong after a rollback. */
     @Override
     public <T> T loading(Work<T> work) throws IOException {
         throw TransactionDatabase.refused();

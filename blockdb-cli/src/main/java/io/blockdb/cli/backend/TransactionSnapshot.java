@@ -23,7 +23,10 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The database as an open transaction sees it. Histories, changes and tables are those outside of it. */
+/**
+ * The database as an open transaction sees it. Gets and scans go through the transaction. Histories, changes and table
+ * definitions come from an ordinary snapshot, without the uncommitted writes.
+ */
 record TransactionSnapshot(StoreSnapshot outside, Tx transaction) implements StoreSnapshot {
     @Override
     public Cut cut() throws IOException {
@@ -49,7 +52,7 @@ record TransactionSnapshot(StoreSnapshot outside, Tx transaction) implements Sto
     }
 
     @Override
-    public SearchResultPage find(Query query, EntryDetail detail, Runnable goingOn) throws IOException {
+    public SearchResultPage find(Query query, EntryDetail detail, Runnable cancellationCheck) throws IOException {
         throw new NotAllowedException("a transaction cannot search by content: commit it first, or use scan");
     }
 

@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * The result of verifying a database.
  *
- * @param total the result for all of it
- * @param shards the result for each shard; empty for one ledger
+ * @param total the combined result for the whole database
+ * @param shards the result for each shard; empty for an unsharded database
  */
 public record Verification(VerifyReport total, List<ShardReport> shards) {}

@@ -5,9 +5,12 @@ import io.blockdb.access.Role;
 import io.blockdb.base.TableName;
 import java.util.List;
 
-/** What the user may write. It only predicts a rejection; the server enforces the permissions. */
+/**
+ * The user's roles, as far as they permit writes. The command line uses them only to predict a rejection; the server
+ * enforces them.
+ */
 public record WritePermissions(List<Grant> grants) {
-    /** For a data directory, and for a server without authentication. */
+    /** Unrestricted permissions, as for a data directory or a server without authentication. */
     public static final WritePermissions ALL = new WritePermissions(List.of(Grant.of(Role.ADMIN)));
 
     public boolean isAdmin() {

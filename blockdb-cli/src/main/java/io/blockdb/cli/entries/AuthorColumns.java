@@ -8,7 +8,10 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The columns that name the author of an entry. Output has them only if one of its entries has an author. */
+/**
+ * Adds the columns that identify an entry's author. A command prints them only if at least one of its entries has an
+ * author.
+ */
 final class AuthorColumns {
     private AuthorColumns() {}
 
@@ -16,7 +19,7 @@ final class AuthorColumns {
         return entry.author() != null && !entry.author().id().isEmpty();
     }
 
-    /** The columns, and after them the author's id and name. */
+    /** Returns the given columns, followed by columns for the author's id and name. */
     static List<Column> after(List<Column> columns) {
         List<Column> all = new ArrayList<>(columns);
         all.add(Column.text("author", ""));
@@ -24,7 +27,10 @@ final class AuthorColumns {
         return all;
     }
 
-    /** The cells, and after them the id and the name of the entry's author. */
+    /**
+     * Returns the given cells, followed by the id and name of the entry's author. Both are null if the entry has no
+     * author.
+     */
     static @Nullable Object[] after(@Nullable Object[] cells, Entry entry) {
         @Nullable Object[] all = Arrays.copyOf(cells, cells.length + 2);
         if (isNamed(entry) && entry.author() != null) {
@@ -34,7 +40,10 @@ final class AuthorColumns {
         return all;
     }
 
-    /** The author for a table, such as {@code ada (5f0c3a9e1b7d2c44)}. */
+    /**
+     * Formats an entry's author for a table, such as {@code ada (5f0c3a9e1b7d2c44)}. Returns null if the entry has no
+     * author.
+     */
     static @Nullable String text(Entry entry) {
         Entry.Author author = entry.author();
         if (author == null || author.id().isEmpty()) {

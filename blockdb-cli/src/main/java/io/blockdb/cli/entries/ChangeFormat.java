@@ -25,9 +25,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows one change: as lines for people, or as the cells of a row.
+ * Formats a change to one record for {@code diff} and {@code log}: as lines in the style of a unified diff, or as the
+ * cells of a row.
  *
- * @param ofEntries whether each change is one entry of a list of activity
+ * @param ofEntries whether each change is a single entry, as in {@code log}, rather than the difference between two
+ *     snapshots
  */
 record ChangeFormat(CliSession session, boolean showsValues, boolean ofEntries) {
     static Optional<Value> known(RecordChange change, long sequence) {
@@ -40,7 +42,10 @@ record ChangeFormat(CliSession session, boolean showsValues, boolean ofEntries) 
         return value != null && showsValues ? value.bytes() : null;
     }
 
-    /** Null for the entry of an erasure, which may be about an old value of a record that is still there. */
+    /**
+     * Returns the state of a record's value after a change, such as {@code present}. Returns null for an erasure in
+     * {@code log}, which may concern an old value of a record that still exists.
+     */
     @Nullable
     String stateAfter(RecordChange change) {
         return ofEntries && change.kind() == Kind.ERASED ? null : state(change.after());
@@ -97,7 +102,13 @@ record ChangeFormat(CliSession session, boolean showsValues, boolean ofEntries) 
                 + event.sequence();
     }
 
-    /** Prints a heading, and each step with lines that begin with - and +. */
+    /**
+     * Prints a change: a heading, and then each of its events with the old value on lines that begin with - and the new
+     * value on lines that begin with +.
+     *
+     * @param others looks up, by sequence, a value that the change does not include; it returns null if the value is
+     *     unavailable
+     */
     void print(String heading, RecordChange change, Map<String, String> names, LongFunction<@Nullable Value> others)
             throws IOException {
         Output out = session.out();
@@ -112,7 +123,7 @@ record ChangeFormat(CliSession session, boolean showsValues, boolean ofEntries) 
         for (Event event : change.events()) {
             out.line("@@ " + Text.printable(sentence(event, names)));
             if (showsValues) {
-                current = step(
+                current = printEvent(
                         event,
                         current,
                         () -> known(change, event.sequence()).orElseGet(() -> others.apply(event.sequence())));
@@ -122,10 +133,10 @@ record ChangeFormat(CliSession session, boolean showsValues, boolean ofEntries) 
     }
 
     /**
-     * Prints what an event has done, and returns the value after it. An unknown value is null, so the next one is shown
-     * whole.
+     * Prints the effect of one event, and returns the record's value after it. The result is null if that value is
+     * absent or unknown, so that the next value is printed in full.
      */
-    private @Nullable Value step(Event event, @Nullable Value before, Supplier<@Nullable Value> written)
+    private @Nullable Value printEvent(Event event, @Nullable Value before, Supplier<@Nullable Value> written)
             throws IOException {
         if (event.kind() == Kind.ERASED) {
             session.out().line(" (erased)");

@@ -12,7 +12,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that choose the changes of {@code diff} and {@code log}, and what is shown of them. */
+/** The options of {@code diff} and {@code log} that filter the changes, and select what is shown of them. */
 final class ChangeOptions {
     @Option(
             names = "--kind",
@@ -59,7 +59,10 @@ final class ChangeOptions {
         return keysOnly ? query.keysOnly() : query;
     }
 
-    /** The fields that get columns: empty for all, and null without the option. */
+    /**
+     * Returns the fields that {@code --fields} selects as CSV columns: an empty list for all fields, or null if the
+     * option is not given.
+     */
     @Nullable
     List<String> fields(OutputFormat format, DiffQuery query) {
         if (fields == null) {

@@ -9,7 +9,7 @@ import io.blockdb.db.Commit;
 import java.io.IOException;
 import java.util.List;
 
-/** Prints the commit of a write. */
+/** Prints the result of a put or delete. */
 final class CommitPrinter {
     private static final List<Column> COLUMNS = List.of(
             Column.bytes("key", ""),
@@ -22,7 +22,10 @@ final class CommitPrinter {
 
     private CommitPrinter() {}
 
-    /** Writes the sentence, or in JSON the whole commit. */
+    /**
+     * Prints the given sentence or, in JSON, the commit's details. In an open transaction, the sequence, height, block
+     * hash and timestamp are null.
+     */
     static void print(Output out, OutputFormat format, String sentence, TableName table, byte[] key, Commit commit)
             throws IOException {
         boolean open = commit.height() < 0;

@@ -19,12 +19,15 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * The value of {@code --at}: the height of a block, a time or date, a cut of shards, or a time of a followed source.
+ * The parsed value of {@code --at} or a similar option: a block height, a time or date, a cross-shard snapshot, or a
+ * time on the clock of a captured PostgreSQL database.
  *
- * @param moment the height, or microseconds since the Unix epoch
- * @param cut a cut of several shards. If it is not null, it replaces the height
- * @param sinceExpired whether the entries show that have expired since
- * @param source a time of a followed source. No command sees one, because {@link SourceTimeResolver} replaces it first
+ * @param isTime whether {@code moment} is a time rather than a height
+ * @param moment the block height, or microseconds since the Unix epoch
+ * @param cut a cross-shard snapshot, which takes the place of the height; null for none
+ * @param sinceExpired whether to include entries that have expired since that point in time
+ * @param source the time given as {@code source:TIME}, or null. Commands always see null, because
+ *     {@link SourceTimeResolver} converts such a time before they run
  */
 public record AtOption(
         boolean isTime,
@@ -32,14 +35,14 @@ public record AtOption(
         @Nullable Cut cut,
         boolean sinceExpired,
         @Nullable SourceTime source) {
-    /** In place of a time: the date of today was given. */
+    /** The sentinel time that means "now", used when the option gives today's date. */
     private static final long PRESENT = Long.MAX_VALUE;
 
     AtOption(boolean isTime, long moment, @Nullable Cut cut, boolean sinceExpired) {
         this(isTime, moment, cut, sinceExpired, null);
     }
 
-    /** Reads the value. */
+    /** Parses the option's argument for picocli. */
     public static final class Converter implements ITypeConverter<AtOption> {
         @Override
         public AtOption convert(String text) {
@@ -69,22 +72,25 @@ public record AtOption(
             }
         }
 
-        /** Reads TIME or NAME:TIME. A time has a dash before its first colon, and a follower's name has none. */
+        /**
+         * Parses the part after {@code source:}, which is TIME or NAME:TIME. The two are unambiguous, because a time
+         * has a dash before its first colon, and a connector's name has none.
+         */
         private static AtOption ofSource(String text) {
             int colon = text.matches("\\w+:.*") ? text.indexOf(':') : -1;
             try {
                 Long time = ReadPoint.NOW
                         .time(text.substring(colon + 1), LocalDate.now(ZoneOffset.UTC))
                         .micros();
-                String follower = text.substring(0, Math.max(0, colon));
-                return new AtOption(false, 0, null, false, new SourceTime(follower, time == null ? PRESENT : time));
+                String connector = text.substring(0, Math.max(0, colon));
+                return new AtOption(false, 0, null, false, new SourceTime(connector, time == null ? PRESENT : time));
             } catch (IllegalArgumentException e) {
                 throw new TypeConversionException("after source:, " + e.getMessage());
             }
         }
     }
 
-    /** The moment of a verified or proved read. */
+    /** Converts the option to the point in time of a verified or proved read. Null means the current state. */
     public static AsOf asOf(@Nullable AtOption at) {
         if (at == null || (at.isTime && at.moment == PRESENT)) {
             return AsOf.NOW;
@@ -96,9 +102,9 @@ public record AtOption(
     }
 
     /**
-     * The database as it was then, or as it is now if {@code at} is null.
+     * Opens the snapshot that the option selects, or the current snapshot if {@code at} is null.
      *
-     * @throws UsageException if there is no such block, or the time is before the first one or in the future
+     * @throws UsageException if there is no such block, or the time is before the first block or in the future
      */
     public static StoreSnapshot of(Database db, @Nullable AtOption at) throws IOException {
         if (at == null || (at.isTime && at.moment == PRESENT)) {
@@ -118,7 +124,7 @@ public record AtOption(
             }
         }
         long height = at.moment;
-        // With shards, a height belongs to the ledger of a key, which may be the longest.
+        // With shards, a single height refers to the key's shard, which may be any of them, so allow up to the highest.
         long newest = Collections.max(db.now().cut().heights());
         if (height > newest) {
             db.requireWhole();

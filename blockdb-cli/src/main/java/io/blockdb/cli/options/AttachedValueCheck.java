@@ -13,12 +13,13 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
- * Detects words that the parser splits although the user meant them as one. The parser reads {@code -dash} as
- * {@code -d ash}, and {@code -hello} as {@code -h} followed by other options.
+ * Rejects an argument that picocli splits into a short option and an attached value, although the user probably meant
+ * one word. For example, picocli reads {@code -dash} as {@code -d ash}, and {@code -hello} as {@code -h} followed by
+ * other options.
  */
-@SuppressWarnings("JdkObsolete") // the parser passes a Stack
+@SuppressWarnings("JdkObsolete") // picocli's interface passes a Stack.
 public class AttachedValueCheck implements IParameterPreprocessor {
-    /** The options of one letter that take no value. */
+    /** Matches any sequence of the one-letter options that take no value. */
     private static final String FLAGS = "[hV]*";
 
     @Override
@@ -30,7 +31,12 @@ public class AttachedValueCheck implements IParameterPreprocessor {
         return false;
     }
 
-    /** @throws ParameterException if the user cannot have meant an option with an attached value */
+    /**
+     * Checks a value that is attached directly to a short option, as in {@code -ojson}.
+     *
+     * @throws ParameterException if the word is a long option with one dash missing, or if the option takes no value
+     *     and is followed by anything but other such options
+     */
     void check(OptionSpec option, String value, CommandSpec command) {
         String word = option.shortestName() + value;
         String name = "-" + (word.indexOf('=') < 0 ? word : word.substring(0, word.indexOf('=')));
@@ -40,7 +46,7 @@ public class AttachedValueCheck implements IParameterPreprocessor {
         }
     }
 
-    /** A data directory. If it does not exist yet, it must look like a path. */
+    /** The check for {@code -d}: an attached directory name must exist, or look like a path by containing a slash. */
     static final class Directory extends AttachedValueCheck {
         @Override
         void check(OptionSpec option, String value, CommandSpec command) {
@@ -57,7 +63,10 @@ public class AttachedValueCheck implements IParameterPreprocessor {
         }
     }
 
-    /** A table. To write to a new table, the user must separate its name from the option. */
+    /**
+     * The check for {@code -t}. It records that the table name was attached, so that {@link TableOption#toWrite} can
+     * reject a table that does not exist yet.
+     */
     static final class Table extends AttachedValueCheck {
         @Override
         void check(OptionSpec option, String value, CommandSpec command) {
@@ -65,7 +74,7 @@ public class AttachedValueCheck implements IParameterPreprocessor {
             try {
                 TableOption table = option.scope().get();
                 table.attached();
-            } catch (Exception e) { // IScope.get declares it
+            } catch (Exception e) { // IScope.get declares Exception.
                 throw new IllegalStateException(e);
             }
         }

@@ -17,11 +17,14 @@ import picocli.CommandLine.Spec;
 
 /** The base class of all commands: gives access to the session and the database, and chooses the output format. */
 public abstract class BaseCommand implements Callable<Integer> {
-    /** The formats of commands that write records: a table on a terminal, JSON lines elsewhere. */
+    /**
+     * The output formats of commands that print records. The default is a table on a terminal, and JSON lines
+     * elsewhere.
+     */
     public static final List<OutputFormat> RECORDS =
             List.of(OutputFormat.TABLE, OutputFormat.JSONL, OutputFormat.JSON, OutputFormat.CSV, OutputFormat.RAW);
 
-    /** The formats of commands that write a sentence. */
+    /** The output formats of commands that print a one-sentence result: plain text or JSON. */
     public static final List<OutputFormat> SENTENCE = List.of(OutputFormat.TABLE, OutputFormat.JSON);
 
     private static final String OUTPUT = "--output";
@@ -34,12 +37,15 @@ public abstract class BaseCommand implements Callable<Integer> {
     @Override
     public abstract Integer call() throws IOException;
 
-    /** The formats that {@code --output} accepts. Empty if the command has no such option, or declares its own. */
+    /**
+     * Returns the formats that {@code --output} accepts. The list is empty if the command has no such option, or
+     * declares its own.
+     */
     protected List<OutputFormat> formats() {
         return List.of();
     }
 
-    /** The format if the user does not choose one. */
+    /** Returns the default output format, which applies if the user does not choose one. */
     protected OutputFormat usualFormat() {
         return formats().equals(RECORDS) && !session().streams().outIsTerminal()
                 ? OutputFormat.JSONL
@@ -47,9 +53,9 @@ public abstract class BaseCommand implements Callable<Integer> {
     }
 
     /**
-     * Adds the option {@code --output}, if there are formats. It is not an annotated field, because each command
-     * accepts different formats. Its type is text, so that {@link #format} can list the accepted formats in its error
-     * message.
+     * Adds the option {@code --output} if the command has {@link #formats}, and {@code --for-spreadsheet} if these
+     * include CSV. {@code --output} is not an annotated field, because each command accepts different formats. It is
+     * parsed as a string, so that {@link #format} can list the accepted formats in its error message.
      */
     public final void addOutputOption(CommandSpec own) {
         if (formats().isEmpty()) {
@@ -77,15 +83,16 @@ public abstract class BaseCommand implements Callable<Integer> {
         return option != null && Boolean.TRUE.equals(option.getValue());
     }
 
-    /** Whether the arguments choose a format. */
+    /** Returns whether the arguments choose a format, with {@code --output} or {@code --for-spreadsheet}. */
     protected final boolean formatGiven() {
         return spec.findOption(OUTPUT).getValue() != null || forSpreadsheet();
     }
 
     /**
-     * The output format: from the option, else from the session's {@code \output}, else from {@code BLOCKDB_OUTPUT},
-     * else the usual one. The session's format and the variable apply to all commands, so a command that does not
-     * support them uses the nearest format that it supports, or its usual one.
+     * Returns the output format. In order of precedence, it comes from the command's options, the session's
+     * {@code \output}, {@code BLOCKDB_OUTPUT} and {@link #usualFormat}. The session's format and the variable apply to
+     * all commands, so a command that does not support that format uses the nearest one that it supports, or else its
+     * default.
      *
      * @throws UsageException if {@code BLOCKDB_OUTPUT} is not a format
      */
@@ -93,8 +100,11 @@ public abstract class BaseCommand implements Callable<Integer> {
         return format(formats(), usualFormat());
     }
 
-    /** As {@link #format()}, for a result that has only some of the command's formats. */
-    protected final OutputFormat format(List<OutputFormat> formats, OutputFormat usual) {
+    /**
+     * Returns the output format for a result that supports only some of the command's formats. The precedence is that
+     * of {@link #format()}.
+     */
+    protected final OutputFormat format(List<OutputFormat> formats, OutputFormat defaultFormat) {
         OptionSpec option = spec.findOption(OUTPUT);
         String given = option.getValue();
         session().forSpreadsheet(forSpreadsheet());
@@ -113,9 +123,9 @@ public abstract class BaseCommand implements Callable<Integer> {
             }
             return format;
         }
-        OutputFormat wish = requestedFormat();
-        OutputFormat nearest = wish == null ? null : OutputFormat.nearest(wish, formats);
-        return nearest == null ? usual : nearest;
+        OutputFormat requested = requestedFormat();
+        OutputFormat nearest = requested == null ? null : OutputFormat.nearest(requested, formats);
+        return nearest == null ? defaultFormat : nearest;
     }
 
     private @Nullable OutputFormat requestedFormat() {
@@ -131,7 +141,10 @@ public abstract class BaseCommand implements Callable<Integer> {
         return format;
     }
 
-    /** Lets another command work for this one, with this one's session and {@code --output}. */
+    /**
+     * Prepares another command to run on this command's behalf, with the same session and {@code --output}, and returns
+     * that command.
+     */
     protected final <T extends BaseCommand> T delegate(T other) {
         ((BaseCommand) other).spec = spec;
         return other;

@@ -14,9 +14,10 @@ import java.time.InstantSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all commands of a process share: its streams, its clock, and in interactive mode the one database.
+ * The state that all commands of a process share: the streams, the clock and, in interactive mode, the open database
+ * and the session's settings.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class CliSession implements Console {
     private final Streams streams;
@@ -28,13 +29,17 @@ public final class CliSession implements Console {
     private @Nullable Colour colour;
     private @Nullable OutputFormat format;
     private boolean forSpreadsheet;
-    private int mistake = -1;
+    private int rejectedArgumentIndex = -1;
     private @Nullable DatabaseProvider shared;
     private TableName table = TableName.DEFAULT;
     private Confirmation.@Nullable Prompter prompter;
     private @Nullable ImplicitTables implicitTables;
 
-    /** @param clock the clock that determines when a written entry expires */
+    /**
+     * Creates a session without a shared database.
+     *
+     * @param clock the wall clock that commands use, such as for expiry times and prompt deadlines
+     */
     public CliSession(Streams streams, InstantSource clock) {
         this.streams = streams;
         this.clock = clock;
@@ -61,7 +66,7 @@ public final class CliSession implements Console {
         return messages;
     }
 
-    /** The style of standard output. */
+    /** Returns whether standard output is coloured or plain. */
     @Override
     public Style style() {
         return style;
@@ -72,33 +77,42 @@ public final class CliSession implements Console {
         return forSpreadsheet;
     }
 
-    /** Each command says this when it chooses its format. */
+    /**
+     * Records whether the running command writes CSV for a spreadsheet. Each command calls this when it chooses its
+     * format.
+     */
     void forSpreadsheet(boolean wanted) {
         forSpreadsheet = wanted;
     }
 
-    /** The database of interactive mode, or null if each command opens its own. */
+    /**
+     * Returns the database that all commands share in interactive mode or {@code tx run}, or null if each command opens
+     * its own.
+     */
     @Nullable
     public DatabaseProvider shared() {
         return shared;
     }
 
-    /** Begins interactive mode, or ends it with null. */
+    /** Makes subsequent commands use the given database. With null, each command opens its own again. */
     public void share(@Nullable DatabaseProvider source) {
         shared = source;
     }
 
-    /** Null unless this is interactive mode on a terminal. */
+    /**
+     * Returns the line editor that reads answers to confirmation prompts, or null unless this is interactive mode on a
+     * terminal.
+     */
     public Confirmation.@Nullable Prompter prompter() {
         return prompter;
     }
 
-    /** Sets what reads the answers to questions; null for standard input. */
+    /** Sets the line editor that reads answers to confirmation prompts; null to read them from standard input. */
     public void prompter(Confirmation.@Nullable Prompter editor) {
         prompter = editor;
     }
 
-    /** Reports the tables that writes create. */
+    /** Returns the session's tracker of tables that writes create implicitly. */
     public ImplicitTables implicitTables() {
         if (implicitTables == null) {
             implicitTables = new ImplicitTables(this);
@@ -106,50 +120,57 @@ public final class CliSession implements Console {
         return implicitTables;
     }
 
-    /** The table for commands that do not name one; {@code default} outside of interactive mode. */
+    /**
+     * Returns the table for commands that do not name one. Outside interactive mode it is always the table
+     * {@code default}.
+     */
     public TableName table() {
         return table;
     }
 
-    /** Changes that table. */
+    /** Sets the table for commands that do not name one. */
     public void use(TableName chosen) {
         table = chosen;
     }
 
-    /** Handles Ctrl-C in interactive mode. */
+    /** Returns the signal through which Ctrl-C cancels the running command in interactive mode. */
     @Override
     public Cancellation cancellation() {
         return cancellation;
     }
 
-    /** The format that the session was switched to, or null. */
+    /**
+     * Returns the output format chosen for the whole session, such as with {@code \output}, or null if there is none.
+     */
     @Nullable
     public OutputFormat format() {
         return format;
     }
 
-    /** Sets the format of the session; null restores the usual formats. */
+    /** Sets the output format for the whole session; null restores each command's default. */
     public void format(@Nullable OutputFormat chosen) {
         format = chosen;
     }
 
     /**
-     * The index of the argument that was refused last; the number of arguments if one is missing; -1 if there is none.
+     * Returns the index of the argument that the parser last rejected. It is the number of arguments if one was
+     * missing, and -1 if no single argument was at fault.
      */
     public int refusedArgument() {
-        return mistake;
+        return rejectedArgumentIndex;
     }
 
-    /** Remembers which argument was refused; -1 for none. */
+    /** Records the index of the argument that the parser rejected; -1 for none. */
     public void refusedArgument(int argument) {
-        mistake = argument;
+        rejectedArgumentIndex = argument;
     }
 
     /**
-     * Uses colours on a terminal, unless {@code NO_COLOR} is set or the terminal does not support them.
+     * Decides whether standard output and standard error are coloured. With {@code auto}, a stream is coloured if it is
+     * a terminal, unless {@code NO_COLOR} is set or {@code TERM} is {@code dumb}.
      *
-     * @param given {@code --color}, or null for the choice at the start of the session, else {@code BLOCKDB_COLOR},
-     *     else {@code auto}
+     * @param given the value of {@code --color}. If null, the choice of the session's first command applies, or else
+     *     {@code BLOCKDB_COLOR}, or else {@code auto}
      */
     public void chooseStyle(@Nullable Colour given) {
         Colour chosen =

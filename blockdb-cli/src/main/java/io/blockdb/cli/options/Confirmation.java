@@ -11,18 +11,21 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Asks the user before something that cannot be undone. */
+/** Asks the user to confirm an action that cannot be undone. */
 public final class Confirmation {
     /** The message after the user has declined a write. */
     public static final String CANCELLED = "cancelled: nothing was written";
 
-    /** A program may run the command on a pseudo-terminal, and must not wait for ever. */
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    /**
+     * How long {@link #askOrContinue} waits for an answer. There is a limit because a program may run the command on a
+     * pseudo-terminal, and must not hang.
+     */
+    private static final Duration ANSWER_TIMEOUT = Duration.ofMinutes(1);
 
     private static final long POLL_NANOS = 50_000_000;
     private static final int ANSWER_BYTES_MAX = "yes\n".length();
 
-    /** Reads answers in interactive mode, where the line editor owns the terminal. */
+    /** Reads answers to confirmation prompts in interactive mode, where the line editor owns the terminal. */
     public interface Prompter {
         /** Shows a prompt and returns the answer, or null if there is none by the deadline. */
         @Nullable
@@ -32,7 +35,8 @@ public final class Confirmation {
     private Confirmation() {}
 
     /**
-     * Whether {@link #askOrContinue} can be used: standard input and output are terminals, and no script is running.
+     * Returns whether {@link #askOrContinue} can be used: standard input and output are terminals, and no script is
+     * running.
      */
     public static boolean canAsk(CliSession session) {
         return session.shared() == null
@@ -46,7 +50,7 @@ public final class Confirmation {
             show(session, "Warning: " + Text.printable(warning) + "\n");
         }
         String prompt = question + " (Enter or Ctrl-C cancels; continues after 60 s without an answer) [y/n] ";
-        Instant deadline = session.clock().instant().plus(PATIENCE);
+        Instant deadline = session.clock().instant().plus(ANSWER_TIMEOUT);
         Prompter prompter = session.prompter();
         String answer = prompter == null ? answer(session, prompt, deadline) : prompter.answer(prompt, deadline);
         if (answer == null) {
@@ -56,13 +60,15 @@ public final class Confirmation {
     }
 
     /**
-     * It polls, because a blocked read could not be abandoned, and would stop a background job. End of input is not an
-     * answer: a script that runs the command on a pseudo-terminal sends it when its own input is closed.
+     * Shows a prompt and reads the answer from standard input. Returns null if there is none by the deadline.
+     *
+     * <p>It polls, because a blocking read could not be abandoned, and would suspend a background job. End of input is
+     * not an answer: a script that runs the command on a pseudo-terminal sends it when its own input is closed.
      */
     private static @Nullable String answer(CliSession session, String prompt, Instant deadline) throws IOException {
         InputStream in = session.streams().in();
-        // A script has sent its next command already. That belongs to the shell, and a terminal cannot take back what
-        // was read.
+        // Pending input that is longer than any answer is a script's next command. Leave it for the shell, because
+        // bytes read from a terminal cannot be put back.
         boolean commandIsWaiting = in.available() > ANSWER_BYTES_MAX;
         show(session, prompt);
         if (commandIsWaiting) {
@@ -77,7 +83,7 @@ public final class Confirmation {
         return readLine(in);
     }
 
-    /** Prints to the terminal, also if standard error is redirected. */
+    /** Prints to the terminal: through standard error, or through standard output if standard error is redirected. */
     private static void show(CliSession session, String text) throws IOException {
         session.out().flush();
         if (session.streams().errIsTerminal()) {
@@ -89,16 +95,20 @@ public final class Confirmation {
         }
     }
 
-    /** Whether a person sees the messages and types the input. */
+    /**
+     * Returns whether standard input and standard error are both terminals, so that a person can see a prompt and
+     * answer it.
+     */
     public static boolean isOnTerminal(CliSession session) {
         return session.streams().inIsTerminal() && session.streams().errIsTerminal();
     }
 
     /**
-     * Asks a question, and returns whether the answer is yes.
+     * Asks a question, waits for the answer without a timeout, and returns whether it is yes.
      *
      * @param effect what the command would do, for the error message
-     * @throws UsageException if nobody can be asked
+     * @throws UsageException if there is no terminal, or in interactive mode or {@code tx run}. The user must then pass
+     *     {@code --yes}
      */
     public static boolean ask(CliSession session, String question, String effect) throws IOException {
         Streams streams = session.streams();

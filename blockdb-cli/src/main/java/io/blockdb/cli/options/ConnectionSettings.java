@@ -26,8 +26,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
 /**
- * The settings of the connection to a server. A command has these options only if its arguments or variables name a
- * server, because creating them takes time.
+ * The options for connecting to a server: its URL, the token, TLS files and the timeout. Creating picocli options takes
+ * time, so they are added only if {@link #appliesTo} says that a command may need them.
  */
 public final class ConnectionSettings {
     private static final SettingTable TABLE = new SettingTable("connection", "The connection to a server.");
@@ -59,7 +59,7 @@ public final class ConnectionSettings {
                     "Response timeout. The default is 30 seconds, except that long-running commands, such as",
                     "verify or backup, have no timeout.");
 
-    /** The variable that replaces {@code --url}. */
+    /** The environment variable that provides the default for {@code --url}. */
     public static final String URL_VARIABLE = "BLOCKDB_URL";
 
     @Option(
@@ -76,13 +76,13 @@ public final class ConnectionSettings {
         this.options = new SettingOptions(TABLE.settings(), streams);
     }
 
-    /** Gives the program the options. */
+    /** Adds the connection options to the root command. */
     public void addTo(CommandSpec program) {
         program.addMixin("server", CommandSpec.forAnnotatedObject(this));
         options.addTo(program);
     }
 
-    /** The names of the options. */
+    /** Returns the names of all connection options, such as {@code --url}. */
     static List<String> names() {
         List<String> names = new ArrayList<>(List.of("--url"));
         for (Setting<?> setting : TABLE.settings()) {
@@ -91,12 +91,15 @@ public final class ConnectionSettings {
         return names;
     }
 
-    /** The lines about these settings in the help of the whole program. */
+    /** Returns the lines that describe the connection options in the top-level help. */
     List<String> help() {
         return options.help();
     }
 
-    /** Whether the arguments or variables of a command concern a server, or ask for help. */
+    /**
+     * Returns whether a command needs the connection options: its arguments contain one of them or request help, or
+     * {@code BLOCKDB_URL} is set.
+     */
     public static boolean appliesTo(CliSession session, Set<String> arguments) {
         boolean help = arguments.contains("--help") || arguments.contains("-h");
         if (help || !session.streams().variable(URL_VARIABLE).isEmpty()) {
@@ -112,19 +115,19 @@ public final class ConnectionSettings {
         return false;
     }
 
-    /** {@code --url}, or null if it is not given. */
+    /** Returns the value of {@code --url}, or null if that option is not given. */
     @Nullable
     public String url() {
         return url;
     }
 
-    /** Whether the command line sets any. */
+    /** Returns whether the command line has any connection option. */
     public boolean given() {
         return url != null || options.given();
     }
 
     /**
-     * Returns the database on a server. Nothing is sent yet.
+     * Creates a client for the servers at an address, with the user's token. Nothing is sent yet.
      *
      * @throws UsageException if a setting is invalid
      * @throws IOException if a file that a setting names cannot be read
@@ -134,7 +137,10 @@ public final class ConnectionSettings {
         return connect(address, session, ClientCredentials.token(tokens, options.get(TOKEN)));
     }
 
-    /** The same with another token than the user's. */
+    /**
+     * Creates a client that authenticates with the given token instead of the user's, or with no token if it is null.
+     * Nothing is sent yet.
+     */
     public RemoteDatabase connect(String address, CliSession session, @Nullable String token) throws IOException {
         int millis = options.get(TIMEOUT_MILLIS);
         List<URI> servers = SocketTransport.parse(address);
@@ -148,7 +154,7 @@ public final class ConnectionSettings {
                 servers, credentials, millis, "blockdb-cli/" + Version.number(), session.cancellation()::pause));
     }
 
-    /** The settings, each with the origin of its value. */
+    /** Returns the connection settings, each with its effective value and that value's origin. */
     List<EffectiveSetting> list(Streams streams) {
         List<EffectiveSetting> list = new ArrayList<>();
         list.add(EffectiveSetting.of(streams, "url", List.of(URL_VARIABLE), url, ""));
@@ -156,7 +162,10 @@ public final class ConnectionSettings {
         return list;
     }
 
-    /** Seconds, which may have a fraction. The value is in milliseconds, and 0 without a text. */
+    /**
+     * Parses a timeout, given in possibly fractional seconds, into milliseconds. An empty string gives 0, which selects
+     * the default timeouts.
+     */
     private record TimeoutType() implements SettingType<Integer> {
         @Override
         public String expected() {

@@ -22,43 +22,45 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Servers that a demo starts on this machine. They run in a temporary directory, and end with this program.
+ * Starts and stops the local server processes of a demo. They run in a temporary directory, and are stopped when this
+ * program exits.
  *
- * <p>Threading: {@link #close} may be called from any thread, the rest from one.
+ * <p>Threading: {@link #close} may be called from any thread. The other methods are confined to one thread.
  */
 public final class DemoServers implements AutoCloseable {
-    /** The only address on which they listen. */
+    /** The only address on which the demo's servers listen. */
     public static final String HOST = "127.0.0.1";
 
     private static final long STOP_SECONDS = 10;
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** What a server prints once it takes requests. */
+    /** Matches the line that a server prints once it accepts requests, and captures its host and port. */
     private static final Pattern LISTENING = Pattern.compile("BlockDB server listening on (\\S+)\\R");
 
-    /** A server that was started. */
+    /** A started server process, with the file that receives its standard output and standard error. */
     public record Server(String name, Process process, Path log) {}
 
     private final Cancellation cancellation;
     private final Path directory;
     private final List<Server> servers = new ArrayList<>();
-    private final Thread atExit = new Thread(this::close, "blockdb-demo-end");
+    private final Thread shutdownHook = new Thread(this::close, "blockdb-demo-end");
     private boolean closed;
 
     public DemoServers(Cancellation cancellation) throws IOException {
         this.cancellation = cancellation;
         this.directory = Files.createTempDirectory("blockdb-demo-");
-        // Unless Chronicle finds this in a server's working directory, it leaves one among the temporary files.
+        // Unless a server's working directory has a directory "target", Chronicle leaves one behind in the system's
+        // temporary directory.
         Files.createDirectory(directory.resolve("target"));
-        Runtime.getRuntime().addShutdownHook(atExit);
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
     }
 
-    /** The temporary directory. */
+    /** Returns the temporary directory in which the servers run. {@link #close} deletes it. */
     public Path directory() {
         return directory;
     }
 
-    /** Whether a server could listen on a port. */
+    /** Returns whether a port is free on the loopback interface. */
     public static boolean isFree(int port) {
         try (ServerSocket socket = new ServerSocket()) {
             socket.setReuseAddress(true);
@@ -69,7 +71,7 @@ public final class DemoServers implements AutoCloseable {
         }
     }
 
-    /** Throws if the port is taken. */
+    /** Throws if a port is in use on the loopback interface. */
     public static void checkFree(int port) throws IOException {
         if (!isFree(port)) {
             throw new IOException("port " + port + " is taken; choose another with --port");
@@ -77,10 +79,10 @@ public final class DemoServers implements AutoCloseable {
     }
 
     /**
-     * Starts a server, and returns before it serves.
+     * Starts a server process, without waiting until it accepts requests.
      *
-     * @param settings its environment variables
-     * @throws IOException if there is no server beside this program
+     * @param settings environment variables for the server
+     * @throws IOException if the server is not installed beside this program
      */
     public synchronized Server start(String name, int heapMegabytes, Map<String, String> settings, String... arguments)
             throws IOException {
@@ -95,13 +97,13 @@ public final class DemoServers implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectInput(ProcessBuilder.Redirect.DISCARD.file())
                 .redirectOutput(log.toFile());
-        // The user's settings are meant for another server.
+        // Do not pass on the user's BLOCKDB_ settings, other than Java's, because they are meant for another server.
         builder.environment().keySet().removeIf(key -> key.startsWith("BLOCKDB_") && !key.startsWith("BLOCKDB_JAVA"));
-        builder.environment().put("BLOCKDB_CDS", "use"); // Making a class archive would delay the first page.
+        builder.environment().put("BLOCKDB_CDS", "use"); // Creating a CDS archive would delay the first page.
         builder.environment().putIfAbsent("BLOCKDB_JAVA_OPTS", "-Xmx" + heapMegabytes + "m");
         builder.environment().putAll(settings);
         if (Windows.IS_HOST) {
-            // Not the launcher, because ending cmd.exe would leave the server running.
+            // Run Java directly rather than the launcher, because killing cmd.exe would leave the server running.
             Path java = Path.of(System.getProperty("java.home"), "bin", "java.exe");
             String jar = installed("blockdb-server-" + Version.number() + ".jar");
             builder.command(java.toString(), "-Xmx" + heapMegabytes + "m", "-Dfile.encoding=UTF-8", "-jar", jar);
@@ -114,7 +116,10 @@ public final class DemoServers implements AutoCloseable {
         return server;
     }
 
-    /** A file of the server, by its path from this program's jar. */
+    /**
+     * Resolves a file of the server's installation against the directory of this program's jar, and throws if it is
+     * missing.
+     */
     private static String installed(String file) throws IOException {
         try {
             Path jar = Path.of(DemoServers.class
@@ -133,9 +138,9 @@ public final class DemoServers implements AutoCloseable {
     }
 
     /**
-     * Waits until a server takes requests, and returns its address.
+     * Waits until a server accepts requests, and returns its URL.
      *
-     * @throws IOException if any server has ended, with what it said
+     * @throws IOException if any of the demo's servers has exited. The message contains that server's output
      */
     public String awaitUrl(Server server) throws IOException {
         while (true) {
@@ -149,14 +154,14 @@ public final class DemoServers implements AutoCloseable {
             if (listening.find()) {
                 return "http://" + listening.group(1);
             }
-            cancellation.pause(LOOK_NANOS);
+            cancellation.pause(POLL_NANOS);
         }
     }
 
     /** Waits until all servers have ended. */
     public void awaitEnd() {
         while (servers.stream().anyMatch(server -> server.process().isAlive())) {
-            cancellation.pause(LOOK_NANOS);
+            cancellation.pause(POLL_NANOS);
         }
     }
 
@@ -186,9 +191,9 @@ public final class DemoServers implements AutoCloseable {
             throw new UncheckedIOException("the data of the demo could not be deleted: " + directory, e);
         }
         try {
-            Runtime.getRuntime().removeShutdownHook(atExit);
+            Runtime.getRuntime().removeShutdownHook(shutdownHook);
         } catch (IllegalStateException exiting) {
-            return; // The hook is running.
+            return; // The JVM is already shutting down, so the hook cannot be removed.
         }
     }
 }

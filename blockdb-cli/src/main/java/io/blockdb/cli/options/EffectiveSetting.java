@@ -5,17 +5,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The text of a setting and where it comes from: an option overrides its variables, and a variable the default.
+ * The effective value of a setting, and its origin. A command-line option overrides the environment variables, which
+ * override the default.
  *
- * @param name its name, such as {@code data-dir}
- * @param variables the variables that set it; each overrides those after it
- * @param value the text in force
- * @param source the option or variable that has set it; empty: the value is the default
+ * @param name the setting's name, such as {@code data-dir}
+ * @param variables the environment variables that can set it, in order of precedence
+ * @param value the effective value, unparsed
+ * @param source the option or variable that supplied the value; empty if the value is the default
  */
 public record EffectiveSetting(String name, List<String> variables, String value, String source) {
-    /** @param option the value of the option {@code --name}; null if it is not given */
+    /**
+     * Resolves a setting from its option, its environment variables and its default, in that order.
+     *
+     * @param option the value of the option {@code --name}; null if it is not given
+     */
     static EffectiveSetting of(
-            Streams streams, String name, List<String> variables, @Nullable String option, String standard) {
+            Streams streams, String name, List<String> variables, @Nullable String option, String defaultValue) {
         if (option != null) {
             return new EffectiveSetting(name, variables, option, "--" + name);
         }
@@ -24,10 +29,13 @@ public record EffectiveSetting(String name, List<String> variables, String value
                 return new EffectiveSetting(name, variables, streams.variable(variable), variable);
             }
         }
-        return new EffectiveSetting(name, variables, standard, "");
+        return new EffectiveSetting(name, variables, defaultValue, "");
     }
 
-    /** The source in words: {@code option --url}, {@code environment BLOCKDB_URL} or {@code default}. */
+    /**
+     * Returns the value's origin for display, such as {@code option --url}, {@code environment BLOCKDB_URL} or
+     * {@code default}.
+     */
     public String origin() {
         return source.isEmpty() ? "default" : (source.startsWith("-") ? "option " : "environment ") + source;
     }

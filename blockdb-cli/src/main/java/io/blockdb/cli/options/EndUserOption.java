@@ -5,7 +5,7 @@ import io.blockdb.text.UsageException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The end user on whose behalf a command writes. */
+/** The options {@code --on-behalf-of} and {@code --reference}, which record the end user for whom a command writes. */
 public final class EndUserOption {
     @Option(
             names = "--on-behalf-of",
@@ -20,7 +20,7 @@ public final class EndUserOption {
             description = "With --on-behalf-of: also record a reference, such as a ticket number.")
     private @Nullable String reference;
 
-    /** The end user and the reference; {@link Author#NONE} without these options. */
+    /** Returns the end user and the reference as an author, or {@link Author#NONE} if neither option is given. */
     public Author author() {
         try {
             return Author.requested(endUser, reference);

@@ -22,16 +22,16 @@ import org.jspecify.annotations.Nullable;
  * not go unnoticed. Tables are never dropped, so the database is consulted only for a name that this session has not
  * seen.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class ImplicitTables {
     /**
-     * A table that a write would create.
+     * A table that a write would create implicitly.
      *
-     * @param suggestion names a similar table; may be empty
+     * @param suggestion a "did you mean" suffix that names a similar table; empty if there is none
      */
     public record NewTable(TableName name, String suggestion) {
-        /** The warning before the table is created. */
+        /** Returns the warning to show before the table is created. */
         public String warning() {
             return "table '" + name + "' does not exist" + suggestion
                     + ". It will be created as write-once, and the values written cannot be erased"
@@ -41,7 +41,7 @@ public final class ImplicitTables {
 
     private final CliSession session;
 
-    /** The tables that exist, or that could not be looked up. */
+    /** The tables that need no further lookup, because they are known to exist or their lookup has failed. */
     private final Set<TableName> seen = new HashSet<>(List.of(TableName.DEFAULT));
 
     /** The tables that the open transaction creates if it commits. */
@@ -52,7 +52,8 @@ public final class ImplicitTables {
     }
 
     /**
-     * The tables among these that a write would create.
+     * Returns those of the given tables that a write would create implicitly. The result is empty if implicit creation
+     * is disabled, or the tables cannot be listed.
      *
      * @param db null if there is no database yet
      */
@@ -80,8 +81,9 @@ public final class ImplicitTables {
     }
 
     /**
-     * Runs a write to some tables, and reports those that it creates. Interactive mode on a terminal asks first. In a
-     * transaction it only warns, because the transaction could time out during a question and can still be rolled back.
+     * Runs a write to some tables, and reports those that it creates implicitly. In interactive mode on a terminal, the
+     * user is asked first. In a transaction the user is only warned, because the transaction could time out during a
+     * prompt and can still be rolled back.
      *
      * @throws NotAllowedException if the user declines
      */
@@ -108,7 +110,10 @@ public final class ImplicitTables {
         return result;
     }
 
-    /** Asks whether to create tables. There is no question if the write will be rejected anyway. */
+    /**
+     * Asks the user whether to create tables, and returns whether the write may proceed. Returns true without asking if
+     * the list is empty, or if the server will reject the write anyway for lack of permissions.
+     */
     public boolean confirm(List<NewTable> tables, WritePermissions permissions) throws IOException {
         return tables.isEmpty()
                 || !tables.stream().map(NewTable::name).allMatch(permissions::mayWrite)
@@ -118,7 +123,7 @@ public final class ImplicitTables {
                         tables.size() == 1 ? "Create the table?" : "Create the tables?");
     }
 
-    /** Reports tables after the write that created them. */
+    /** Prints a note for each table that a write has just created implicitly, and remembers that it exists. */
     public void created(Collection<NewTable> tables) {
         for (NewTable table : tables) {
             seen.add(table.name());

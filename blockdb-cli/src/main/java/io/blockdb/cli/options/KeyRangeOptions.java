@@ -26,15 +26,15 @@ public final class KeyRangeOptions {
             description = "Encoding of the keys given in options: text (default), base64 or hex.")
     private @Nullable Encoding encoding;
 
-    /** The selected range, or all keys if none of the options is given. */
+    /** Returns the selected key range, which covers all keys if none of the options is given. */
     public KeyRange range() {
         if (prefix != null && (from != null || to != null)) {
             throw new UsageException("--prefix cannot be combined with --from or --to");
         }
         byte[] start = bytes("--from", from);
         byte[] end = bytes("--to", to);
-        byte[] begun = bytes("--prefix", prefix);
-        return begun != null ? KeyRange.prefix(begun) : KeyRange.between(start, end);
+        byte[] prefixBytes = bytes("--prefix", prefix);
+        return prefixBytes != null ? KeyRange.prefix(prefixBytes) : KeyRange.between(start, end);
     }
 
     /** Whether a prefix or a bound is given. */
@@ -42,30 +42,34 @@ public final class KeyRangeOptions {
         return prefix != null || from != null || to != null;
     }
 
-    /** The question for a proof of the selected keys. */
+    /** Returns the query for a state proof of the selected keys in a table. */
     public StateQuestion question(TableName table) {
         KeyRange unused = range();
-        byte[] begun = bytes("--prefix", prefix);
+        byte[] prefixBytes = bytes("--prefix", prefix);
         byte[] start = bytes("--from", from);
         try {
-            return begun != null
-                    ? StateQuestion.prefix(table, begun)
+            return prefixBytes != null
+                    ? StateQuestion.prefix(table, prefixBytes)
                     : StateQuestion.range(table, start == null ? new byte[0] : start, bytes("--to", to));
         } catch (IllegalArgumentException e) {
             throw new UsageException(String.valueOf(e.getMessage()));
         }
     }
 
-    /** A key that is written as {@code --key-encoding} says. */
-    public byte[] key(String option, String written) {
-        return WriteLimits.key((encoding == null ? Encoding.TEXT : encoding).decode(option, written));
+    /**
+     * Decodes a key according to {@code --key-encoding}, and checks its length.
+     *
+     * @param option the option that supplied the key, for error messages
+     */
+    public byte[] key(String option, String encoded) {
+        return WriteLimits.key((encoding == null ? Encoding.TEXT : encoding).decode(option, encoded));
     }
 
-    private byte @Nullable [] bytes(String option, @Nullable String written) {
-        if (written == null) {
+    private byte @Nullable [] bytes(String option, @Nullable String encoded) {
+        if (encoded == null) {
             return null;
         }
-        byte[] bytes = (encoding == null ? Encoding.TEXT : encoding).decode(option, written);
+        byte[] bytes = (encoding == null ? Encoding.TEXT : encoding).decode(option, encoded);
         if (bytes.length > WriteLimits.KEY_BYTES) {
             throw new UsageException(option + " is longer than any key");
         }

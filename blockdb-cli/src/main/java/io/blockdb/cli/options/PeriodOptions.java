@@ -5,7 +5,7 @@ import io.blockdb.client.AsOf;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The period of a command. */
+/** The options {@code --from} and {@code --to}, which select a period of the ledger's history. */
 public final class PeriodOptions {
     @Option(
             names = "--from",
@@ -21,12 +21,15 @@ public final class PeriodOptions {
             description = "End of the period (inclusive); default: now.")
     private @Nullable AtOption to;
 
-    /** Whether the command line names one of its ends. */
+    /** Returns whether {@code --from} or {@code --to} is given. */
     public boolean given() {
         return from != null || to != null;
     }
 
-    /** Where it begins; null if before the first entry. Prints a note if that leaves it empty. */
+    /**
+     * Returns the exclusive start of the period, or null if it begins before the first entry. Prints a note if the
+     * period is empty because {@code --from} is today's date, or the same time or date as {@code --to}.
+     */
     public @Nullable AsOf start(ErrorOutput messages) {
         AsOf start = from == null ? null : AtOption.asOf(from);
         if (AsOf.NOW.equals(start)) {

@@ -3,7 +3,7 @@ package io.blockdb.cli.options;
 import io.blockdb.cli.output.OutputFormat;
 import java.util.List;
 
-/** A command that writes records, in any of the formats for them. */
+/** The base class of commands that print records: as a table, JSON lines, JSON, CSV or raw bytes. */
 public abstract class RecordsCommand extends BaseCommand {
     @Override
     protected List<OutputFormat> formats() {

@@ -12,9 +12,10 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A database on a server. It always exists, and the server's settings decide when writes are synced.
+ * Provides commands with a database on a server. All kinds of work run in the same way, because the database always
+ * exists, and the server's settings decide when writes are synced.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class RemoteDatabaseProvider implements DatabaseProvider {
     private final RemoteDatabase database;
@@ -24,10 +25,10 @@ public final class RemoteDatabaseProvider implements DatabaseProvider {
     }
 
     /**
-     * Returns the server that the user named, for commands that need a server.
+     * Returns the server that the user named, for commands that cannot work on a directory.
      *
-     * @param what needs the server, such as a command
-     * @throws UsageException if a directory was named
+     * @param what the command or option that needs the server, for the error message
+     * @throws UsageException if the command's database is not a server, or a transaction is open
      */
     public static RemoteDatabase required(RootCommand root, String what) throws IOException {
         if (root.database() instanceof RemoteDatabaseProvider source) {

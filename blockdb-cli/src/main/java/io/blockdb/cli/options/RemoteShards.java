@@ -10,15 +10,15 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shards that a server says it has. Each ledger can be used as a database of its own.
+ * The shard layout that a server reports. It gives access to each shard's ledger as a separate database.
  *
- * @param server the server
- * @param receipt the receipt of the layout, which is not checked here
- * @param layout its value
+ * @param server the connection to the server
+ * @param receipt the receipt of the entry that stores the layout. This class does not check it
+ * @param layout the layout, parsed from the receipt
  */
 public record RemoteShards(RemoteDatabase server, Receipt receipt, ShardLayout layout) {
 
-    /** Asks for the shards. Returns null for a directory, and for a server with one ledger. */
+    /** Fetches the shard layout from the server. Returns null for a data directory, and for a server without shards. */
     public static @Nullable RemoteShards of(DatabaseProvider source) throws IOException {
         RemoteDatabase server = serverOf(source);
         Receipt receipt = server == null ? null : server.layout();
@@ -35,12 +35,12 @@ public record RemoteShards(RemoteDatabase server, Receipt receipt, ShardLayout l
         return source instanceof RemoteDatabaseProvider ? source.reading(RemoteDatabase.class::cast) : null;
     }
 
-    /** The shard of a key. System tables are those of shard 0. */
+    /** Returns the index of the shard that stores a key. For a system table, returns 0. */
     public int shardOf(TableName table, byte[] key) {
         return table.isSystem() ? 0 : layout.shardOf(table, key);
     }
 
-    /** The ledger of a shard. */
+    /** Returns a provider for the ledger of one shard. */
     public DatabaseProvider shard(int shard) {
         return new RemoteDatabaseProvider(server.ledger(layout.ledger(shard), false));
     }

@@ -28,8 +28,8 @@ import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
 /**
- * The program with its global options, which may come before or after a command's name. Without a command it prints the
- * help.
+ * The root of the command tree. It holds the global options, which may come before or after a command's name, and
+ * selects the database from them. Without a subcommand it prints the help.
  */
 @Command(
         name = "blockdb-cli",
@@ -93,13 +93,13 @@ public final class RootCommand implements Callable<Integer> {
         this.server = new ConnectionSettings(session.streams());
     }
 
-    /** Gives the program the options of the directory and the engine. */
+    /** Adds {@code --data-dir} and the storage engine's options to the root command. */
     public void addSettingsTo(CommandSpec program) {
         program.addOption(directoryOption);
         settings.addTo(program);
     }
 
-    /** The lines about the settings in the help of the whole program. */
+    /** Returns the lines that describe the storage engine and connection options in the top-level help. */
     public List<String> settingsHelp() {
         List<String> lines = new ArrayList<>(List.of("", "Storage engine options (before or after the command):"));
         lines.addAll(settings.help());
@@ -126,23 +126,25 @@ public final class RootCommand implements Callable<Integer> {
         return debug;
     }
 
-    /** {@code --color}, or null if it is not given. */
+    /** Returns the value of {@code --color}, or null if that option is not given. */
     @Nullable
     public Colour colour() {
         return colour;
     }
 
     /**
-     * The settings of the connection to a server. They are parsed only if an argument or a variable concerns a server.
+     * Returns the settings for connecting to a server. Their options are parsed only if
+     * {@link ConnectionSettings#appliesTo} holds.
      */
     public ConnectionSettings serverSettings() {
         return server;
     }
 
     /**
-     * The address of the server, or null if the command works on a directory.
+     * Returns the server's address from {@code --url} or {@code BLOCKDB_URL}, or null if the command works on a
+     * directory.
      *
-     * @throws UsageException if both are given
+     * @throws UsageException if both a server and a directory are named by options, or both by environment variables
      */
     @Nullable
     public String url() {
@@ -162,7 +164,7 @@ public final class RootCommand implements Callable<Integer> {
         return variable;
     }
 
-    /** Whether the command's database is on a server. */
+    /** Returns whether the command's database is on a server. */
     public boolean remote() {
         DatabaseProvider shared = session.shared();
         return shared == null ? url() != null : shared.directory() == null;
@@ -171,8 +173,8 @@ public final class RootCommand implements Callable<Integer> {
     /**
      * Checks that the command works on a directory, for actions that are not possible through a server.
      *
-     * @param what needs it, such as an option
-     * @param instead what to do if there is only a server
+     * @param what the command or option that needs the directory, for the error message
+     * @param instead advice on what to do with a server instead, for the error message
      * @throws UsageException if a server was named
      */
     public void requireDirectory(String what, String instead) {
@@ -182,9 +184,10 @@ public final class RootCommand implements Callable<Integer> {
     }
 
     /**
-     * The directory of the database.
+     * Returns the data directory: from {@code --data-dir}, the session's open database, the environment or the default,
+     * in that order.
      *
-     * @throws UsageException if no directory can have such a name
+     * @throws UsageException if the name is empty or is not a valid path
      */
     public Path directory() {
         Path directory = dataDirectory();
@@ -207,13 +210,13 @@ public final class RootCommand implements Callable<Integer> {
         return directory;
     }
 
-    /** The result of {@link #directory}, or null if the command has not needed it. */
+    /** Returns the last result of {@link #directory}, or null if the command has not called that method. */
     @Nullable
     public Path usedDirectory() {
         return usedDirectory;
     }
 
-    /** All settings of the command line, each with the origin of its value. */
+    /** Returns all settings of the command line tool, each with its effective value and that value's origin. */
     public List<EffectiveSetting> list() {
         Streams streams = session.streams();
         List<EffectiveSetting> list = new ArrayList<>();
@@ -227,16 +230,18 @@ public final class RootCommand implements Callable<Integer> {
         return list;
     }
 
-    /** The engine's options, from the command line and the environment. */
+    /** Returns the storage engine's options, from the command line and the environment. */
     public Options options() {
-        // A command must not erase anything on the side, least of all one that is about to place a hold.
+        // Disable background erasure: no command may erase values as a side effect, least of all one that is about to
+        // place a legal hold.
         return DatabaseSettings.options(settings).withBackgroundErasure(false);
     }
 
     /**
-     * Returns the source of the command's database.
+     * Returns the provider of the command's database: the session's shared database, a server or a directory.
      *
-     * @throws UsageException if the command names another database or another setting than the session's
+     * @throws UsageException if the session has a database open, and the command has options for a directory, a server
+     *     or the storage engine
      */
     DatabaseProvider database() throws IOException {
         DatabaseProvider shared = session.shared();
@@ -252,8 +257,8 @@ public final class RootCommand implements Callable<Integer> {
     }
 
     /**
-     * Returns the server at an address. The return type is the interface, because picocli loads all classes that the
-     * methods of a command name.
+     * Returns a provider for the server at an address. The return type is the interface rather than the implementation,
+     * because picocli's reflection loads every class in a command's method signatures.
      */
     public DatabaseProvider server(String url) throws IOException {
         if (settings.given()) {
@@ -263,7 +268,7 @@ public final class RootCommand implements Callable<Integer> {
         return new RemoteDatabaseProvider(server.connect(url, session));
     }
 
-    /** What {@code --version} prints. */
+    /** Supplies the lines that {@code --version} prints. */
     static final class VersionText implements IVersionProvider {
         @Override
         public String[] getVersion() {

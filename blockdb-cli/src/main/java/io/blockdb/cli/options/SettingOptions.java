@@ -17,8 +17,9 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ScopeType;
 
 /**
- * Makes options, help and values from declared settings. Few users need these options, so only the help of the whole
- * program lists them. A value is parsed when a command asks for it.
+ * Exposes declared settings as hidden picocli options, and resolves their values from those options and the
+ * environment. Few users need the options, so only the top-level help lists them. A value is parsed only when a command
+ * reads it.
  */
 final class SettingOptions implements SettingValues {
     private final List<Setting<?>> settings;
@@ -30,7 +31,7 @@ final class SettingOptions implements SettingValues {
         this.streams = streams;
     }
 
-    /** Begins the option of a setting. It may come before or after the name of a command. */
+    /** Returns a builder for a setting's option, which is accepted both before and after a command's name. */
     static OptionSpec.Builder option(Setting<?> setting) {
         return OptionSpec.builder(setting.flags().toArray(new String[0]))
                 .paramLabel(setting.label())
@@ -38,7 +39,7 @@ final class SettingOptions implements SettingValues {
                 .scopeType(ScopeType.INHERIT);
     }
 
-    /** Gives the program an option for each setting that has a flag. */
+    /** Adds a hidden option to the root command for each setting that has a flag. */
     void addTo(CommandSpec program) {
         for (Setting<?> setting : settings) {
             if (!setting.flags().isEmpty()) {
@@ -49,7 +50,7 @@ final class SettingOptions implements SettingValues {
         }
     }
 
-    /** The lines about these options in the help of the whole program. */
+    /** Returns the lines that describe the settings' options in the top-level help. */
     List<String> help() {
         List<String> lines = new ArrayList<>();
         String example = "";
@@ -64,7 +65,7 @@ final class SettingOptions implements SettingValues {
         return lines;
     }
 
-    /** Whether the command line has any of the options. */
+    /** Returns whether the command line has the option of any of these settings. */
     boolean given() {
         for (OptionSpec option : options.values()) {
             if (option.getValue() != null) {
@@ -74,7 +75,11 @@ final class SettingOptions implements SettingValues {
         return false;
     }
 
-    /** @throws UsageException if the setting does not accept its text */
+    /**
+     * Returns a setting's parsed value: from its option, its environment variables or its default.
+     *
+     * @throws UsageException if the given value is invalid
+     */
     @Override
     public <T> T get(Setting<T> setting) {
         EffectiveSetting found = find(setting);
@@ -94,7 +99,10 @@ final class SettingOptions implements SettingValues {
         return value.get();
     }
 
-    /** Follows the rules for all files in arguments: the name is not empty, and {@code ~name} is no home directory. */
+    /**
+     * Returns a setting's value as a file name, under the rules for all file arguments: an empty name is rejected, and
+     * {@code ~name} is a literal file name rather than a home directory.
+     */
     private static String fileName(EffectiveSetting found) {
         String name = found.value();
         if (name.isEmpty()) {
@@ -108,7 +116,11 @@ final class SettingOptions implements SettingValues {
         return find(streams, setting, option == null ? null : option.getValue());
     }
 
-    /** @param option the value of the setting's option; null if it is not given */
+    /**
+     * Resolves a setting's unparsed value from its option, its environment variables and its default, in that order.
+     *
+     * @param option the value of the setting's option; null if it is not given
+     */
     static EffectiveSetting find(Streams streams, Setting<?> setting, @Nullable String option) {
         String name = setting.flags().isEmpty()
                 ? setting.name().replace('_', '-')
@@ -116,7 +128,10 @@ final class SettingOptions implements SettingValues {
         return EffectiveSetting.of(streams, name, setting.variables(), option, setting.standard());
     }
 
-    /** The settings that a user of the command line can set. Of a secret it says only whether it is set. */
+    /**
+     * Returns the effective value of each setting that has an environment variable. A secret's value is replaced by the
+     * word "set", unless it is empty.
+     */
     List<EffectiveSetting> list() {
         List<EffectiveSetting> list = new ArrayList<>();
         for (Setting<?> setting : settings) {

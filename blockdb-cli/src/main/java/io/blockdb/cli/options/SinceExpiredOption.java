@@ -6,12 +6,19 @@ import io.blockdb.text.UsageException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The option that shows a past state as it was. */
+/**
+ * The option {@code --since-expired}, which makes a historical read include the entries that have expired since that
+ * point in time.
+ */
 public final class SinceExpiredOption {
     @Option(names = "--since-expired", description = "With --at: include entries that have expired since that point.")
     private boolean given;
 
-    /** The value of {@code --at} together with this option. */
+    /**
+     * Returns the value of {@code --at} with this option applied, or null if {@code at} is null.
+     *
+     * @throws UsageException if {@code --since-expired} is given without {@code --at}
+     */
     public @Nullable AtOption with(@Nullable AtOption at) {
         if (given && at == null) {
             throw new UsageException("--since-expired needs --at");
@@ -19,12 +26,15 @@ public final class SinceExpiredOption {
         return at == null ? null : new AtOption(at.isTime(), at.moment(), at.cut(), given);
     }
 
-    /** The same as a point in time of a store. */
+    /** Returns the read point that {@code --at} and this option select. */
     public ReadPoint point(@Nullable AtOption at) {
         return AtOption.asOf(with(at)).point();
     }
 
-    /** The notes for a verified or proved read, which takes this option only with a time. */
+    /**
+     * Adapts the advice about expired records to a verified or proved read, which accepts {@code --since-expired} only
+     * if {@code --at} is a time.
+     */
     public static ReadNotes forCheckedRead(ReadNotes notes, AtOption at) {
         String condition = at.isTime() ? "" : ", if --at is a time";
         return new ReadNotes(

@@ -8,8 +8,9 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
- * Replaces each {@code source:TIME} of a command line by a height or a cut, before the command runs. So every option
- * that takes a moment takes this form, and no command has to know it.
+ * Before a command runs, replaces each option value {@code source:TIME} (a time on the clock of a captured PostgreSQL
+ * database) with a block height or a cross-shard snapshot. Every option that takes a point in time thus accepts this
+ * form, without support from the command.
  */
 public final class SourceTimeResolver {
 

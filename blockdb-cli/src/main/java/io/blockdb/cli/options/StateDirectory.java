@@ -6,13 +6,15 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where this program stores what it remembers between runs: by default {@code ~/.local/state/blockdb}, and on Windows
- * {@code %LOCALAPPDATA%\blockdb}.
+ * Locates the directory in which the command line keeps state between runs: by default {@code ~/.local/state/blockdb},
+ * and on Windows {@code %LOCALAPPDATA%\blockdb}.
  */
 public final class StateDirectory {
     private StateDirectory() {}
 
-    /** The directory, which may not exist yet, or null if the user has no home directory. */
+    /**
+     * Returns the state directory, which may not exist yet, or null if the environment names no directory to put it in.
+     */
     public static @Nullable Path of(Streams streams) {
         if (Windows.IS_HOST) {
             String local = streams.variable("LOCALAPPDATA");

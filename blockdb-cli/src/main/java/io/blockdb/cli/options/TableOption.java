@@ -11,7 +11,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The table of a command. */
+/** The option {@code --table}, which selects the table that a command reads or writes. */
 public final class TableOption {
     /** The label of a table's name in the help. Completion uses it to find the arguments that are tables. */
     public static final String LABEL = "TABLE";
@@ -29,29 +29,30 @@ public final class TableOption {
     private boolean attached;
 
     /**
-     * Records that the name was attached to the option, as in {@code -tusers}. The parser reads {@code -test} the same
-     * way.
+     * Records that the table name was attached to the option, as in {@code -tusers}. That may be a mistake, because
+     * picocli also reads the word {@code -test} as {@code -t est}.
      */
     void attached() {
         attached = true;
     }
 
-    /** The table to read from. */
+    /** Returns the table to read from: that of {@code --table}, or else the session's current table. */
     public TableName toRead() {
         return name == null ? root().session().table() : TableNames.parse(name);
     }
 
     /**
-     * The table to write to, which cannot be a system table.
+     * Returns the table to write to: that of {@code --table}, or else the session's current table.
      *
-     * @throws UsageException if it is a system table, or may have been named by mistake
+     * @throws UsageException if it is a system table, or if its name was attached to {@code -t} and no such table
+     *     exists
      */
     public TableName toWrite() {
         if (name == null) {
             return TableNames.parseWritable(root().session().table().toString());
         }
         TableName table = TableNames.parseWritable(name);
-        if (attached && !isThere(table)) {
+        if (attached && !exists(table)) {
             throw new UsageException("'-t" + name + "' is read as -t " + name + ", but there is no table '" + name
                     + "'. To create the table, write '-t " + name
                     + "'; put -- before a key or value that begins with -");
@@ -68,14 +69,14 @@ public final class TableOption {
         return (RootCommand) command.root().userObject();
     }
 
-    private boolean isThere(TableName table) {
+    private boolean exists(TableName table) {
         try {
             return root().database().reading(Database::tables).stream()
                     .anyMatch(known -> known.name().equals(table));
         } catch (NoDatabaseException e) {
             return false;
         } catch (IOException e) {
-            return true; // the command will fail the same way and report it
+            return true; // The command itself will meet the same error, and report it.
         }
     }
 }

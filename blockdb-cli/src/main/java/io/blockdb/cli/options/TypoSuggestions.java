@@ -14,9 +14,12 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Suggests what the user may have meant by an unknown word. */
+/** Builds the error messages for invalid arguments, with suggestions for misspelt commands, options and values. */
 public final class TypoSuggestions {
-    /** Command names from other databases. By spelling alone, {@code set} would lead to {@code get}. */
+    /**
+     * Maps command names of other databases to their equivalents here. By spelling alone, the suggestion for
+     * {@code set} would be {@code get}.
+     */
     private static final Map<String, String> SYNONYMS =
             Map.of("set", "put", "insert", "put", "del", "delete", "rm", "delete", "select", "find");
 
@@ -30,7 +33,7 @@ public final class TypoSuggestions {
 
     private TypoSuggestions() {}
 
-    /** The message for the first of the unmatched arguments. */
+    /** Returns the error message for the first argument that picocli could not match, with a suggestion if possible. */
     public static String message(CommandLine command, List<String> unmatched) {
         String word = unmatched.get(0);
         List<String> known = new ArrayList<>();
@@ -40,7 +43,7 @@ public final class TypoSuggestions {
             for (OptionSpec option : command.getCommandSpec().options()) {
                 known.addAll(List.of(option.names()));
             }
-            known.addAll(ConnectionSettings.names()); // a command has these options only if an argument names one
+            known.addAll(ConnectionSettings.names()); // These options are often left out of the command tree.
         } else if (command.getSubcommands().isEmpty()) {
             return "unexpected argument '" + word + "'";
         } else {
@@ -65,8 +68,8 @@ public final class TypoSuggestions {
     }
 
     /**
-     * Rewrites a message of the parser in the style of the other messages: it begins in lower case, and choices are
-     * written as they are typed.
+     * Rewrites a picocli error message in the style of BlockDB's own messages: it begins in lower case, has no final
+     * full stop, and lists choices in lower case.
      */
     public static String reword(String message) {
         String text = message.strip()
@@ -84,7 +87,8 @@ public final class TypoSuggestions {
 
     /** Adds a suggestion to the message for an invalid choice, if a valid one is similar. */
     public static String suggest(String message, ParameterException e) {
-        // The parser takes no command's name as a value, so that an empty variable after -d cannot swallow the command.
+        // picocli rejects a command's name as an option value, so that an empty shell variable after -d cannot swallow
+        // the command.
         Matcher command =
                 Pattern.compile("'--data-dir' but found '([a-z][a-z-]*)'").matcher(message);
         if (command.find()) {
@@ -101,8 +105,8 @@ public final class TypoSuggestions {
     }
 
     /**
-     * The index of the argument that caused the error; the number of arguments if one is missing at the end; -1 if no
-     * single argument is the cause.
+     * Returns the index of the argument that caused a parse error. It is the number of arguments if one is missing, and
+     * -1 if no single argument is the cause.
      */
     public static int index(ParameterException e, String... arguments) {
         String word = e instanceof UnmatchedArgumentException unmatched

@@ -15,18 +15,21 @@ public final class UnknownTable {
 
     /** Prints a note if the table does not exist. The default table and system tables are never reported. */
     public static void note(Database db, TableName name, ErrorOutput messages) throws IOException {
-        complaint(db, name).ifPresent(messages::note);
+        missingTableMessage(db, name).ifPresent(messages::note);
     }
 
-    /** Fails where {@link #note} prints. This is for a command whose empty answer would pass for a check. */
+    /**
+     * Throws if the table does not exist, unless it is the default table or a system table. This is for commands whose
+     * empty result could be mistaken for a successful check.
+     */
     public static void refuse(Database db, TableName name) throws IOException {
-        Optional<String> complaint = complaint(db, name);
-        if (complaint.isPresent()) {
-            throw new IOException(complaint.get());
+        Optional<String> message = missingTableMessage(db, name);
+        if (message.isPresent()) {
+            throw new IOException(message.get());
         }
     }
 
-    private static Optional<String> complaint(Database db, TableName name) throws IOException {
+    private static Optional<String> missingTableMessage(Database db, TableName name) throws IOException {
         if (name.isSystem() || name.equals(TableName.DEFAULT)) {
             return Optional.empty();
         }
@@ -49,7 +52,7 @@ public final class UnknownTable {
         return suggestion(name, names(db));
     }
 
-    /** Ends a message with the most similar known name; empty if none is similar. */
+    /** Returns a "did you mean" suffix with the most similar of the known table names, or "" if none is similar. */
     static String suggestion(TableName name, List<String> known) {
         String nearest = Spelling.nearest(name.toString(), known);
         for (String other : known) {

@@ -3,13 +3,13 @@ package io.blockdb.cli.output;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Ctrl-C in a session: ends the running command, not the process. A command checks for it where it can stop safely:
- * between rows, blocks or batches, and while it waits.
+ * Cooperative cancellation for Ctrl-C in interactive mode, which ends the running command but not the process. A
+ * command checks for it wherever it can stop safely: between rows, blocks or batches, and while it waits.
  *
- * <p>Threading: {@link #request} may be called from any thread, and commands may check from several.
+ * <p>Threading: thread-safe.
  */
 public final class Cancellation {
-    /** The command was cancelled by its user. */
+    /** Thrown when the user has cancelled the running command. */
     public static final class CancelledException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -21,29 +21,25 @@ public final class Cancellation {
     private boolean running;
     private volatile boolean requested;
 
-    /** Called when a command begins. */
+    /** Marks the start of a command, which can be cancelled from now on. */
     public synchronized void begin() {
         requested = false;
         running = true;
     }
 
-    /** Called when the command has ended, cancelled or not. */
+    /** Marks the end of a command, and clears any cancellation request. */
     public synchronized void end() {
         running = false;
         requested = false;
     }
 
-    /** Asks the running command to end. Does nothing if no command is running. */
+    /** Requests cancellation of the running command. Does nothing if no command is running. */
     public synchronized void request() {
         requested = running;
         notifyAll();
     }
 
-    /**
-     * Returns normally unless the command was cancelled.
-     *
-     * @throws CancelledException if it was
-     */
+    /** Throws a {@link CancelledException} if the user has cancelled the running command. */
     public void check() {
         if (requested) {
             throw new CancelledException();
@@ -51,15 +47,15 @@ public final class Cancellation {
     }
 
     /**
-     * Waits for a number of nanoseconds.
+     * Sleeps for a number of nanoseconds.
      *
-     * @throws CancelledException as soon as the command is cancelled
+     * @throws CancelledException as soon as the command is cancelled or the thread is interrupted
      */
     public synchronized void pause(long nanos) {
         long end = System.nanoTime() + nanos;
-        for (long left = nanos; left > 0 && !requested; left = end - System.nanoTime()) {
+        for (long remainingNanos = nanos; remainingNanos > 0 && !requested; remainingNanos = end - System.nanoTime()) {
             try {
-                TimeUnit.NANOSECONDS.timedWait(this, Math.max(left, TimeUnit.MILLISECONDS.toNanos(1)));
+                TimeUnit.NANOSECONDS.timedWait(this, Math.max(remainingNanos, TimeUnit.MILLISECONDS.toNanos(1)));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 requested = true;

@@ -3,19 +3,19 @@ package io.blockdb.cli.output;
 import io.blockdb.text.UsageException;
 import java.util.Locale;
 
-/** The choice of {@code --color}. */
+/** The values of {@code --color}, which determines when output is coloured. */
 public enum Colour {
-    /** On a terminal. */
+    /** Colours output only on a terminal. */
     AUTO,
-    /** Even into a pipe, such as to a pager. */
+    /** Colours output even if it goes to a file or a pipe, such as to a pager. */
     ALWAYS,
-    /** Not at all. */
+    /** Never colours output. */
     NEVER;
 
     /**
-     * The choice of that name, in any case; an empty name is {@link #AUTO}.
+     * Parses a value of {@code BLOCKDB_COLOR}, ignoring case. An empty string gives {@link #AUTO}.
      *
-     * @throws UsageException if there is no such choice
+     * @throws UsageException if the value is unknown
      */
     public static Colour named(String name) {
         for (Colour colour : values()) {
@@ -29,9 +29,13 @@ public enum Colour {
         return AUTO;
     }
 
-    /** @param fitting whether the output supports colours */
-    public Style style(boolean fitting) {
-        return this == ALWAYS || (this == AUTO && fitting) ? Style.COLOURED : Style.PLAIN;
+    /**
+     * Returns the style for an output stream under this setting.
+     *
+     * @param supportsColour whether the stream supports colours
+     */
+    public Style style(boolean supportsColour) {
+        return this == ALWAYS || (this == AUTO && supportsColour) ? Style.COLOURED : Style.PLAIN;
     }
 
     @Override

@@ -1,28 +1,31 @@
 package io.blockdb.cli.output;
 
 /**
- * One field of a result.
+ * One column of a command's output.
  *
- * @param name its name in JSON and CSV
- * @param heading its heading in a table; if it is empty, tables leave the column out
- * @param kind what it holds
+ * @param name the column's name in JSON and CSV
+ * @param heading the column's heading in a table. If it is empty, tables and raw output omit the column
+ * @param kind the type of the column's cells
  */
 public record Column(String name, String heading, Kind kind) {
-    /** What a column holds. */
+    /** The type of a column's cells, which determines their Java class and how they are displayed. */
     public enum Kind {
-        /** A key or value: {@code byte[]}. */
+        /** A key or value, as a {@code byte[]}. */
         BYTES,
-        /** A {@code String}. */
+        /** Text, as a {@code String}. */
         TEXT,
-        /** A {@code Long}. */
+        /** An integer, as a {@code Long}. */
         NUMBER,
-        /** A {@code Long} of microseconds since the Unix epoch; a date in a table. */
+        /**
+         * A timestamp, as a {@code Long} of microseconds since the Unix epoch. Tables show it as a date and time in
+         * UTC.
+         */
         TIME,
         /** A duration: a {@code Long} of nanoseconds, which a table shows in a suitable unit. */
         NANOS,
-        /** A {@code Boolean}. */
+        /** A yes-or-no value, as a {@code Boolean}. */
         FLAG,
-        /** A {@code Map} of names to such values, or a {@code List} of them, for JSON alone. */
+        /** A nested structure for JSON output only: a {@code Map} from names to cells, or a {@code List} of cells. */
         OBJECT
     }
 

@@ -1,22 +1,22 @@
 package io.blockdb.cli.output;
 
-/** Where a command prints, and how its user stops it. */
+/** A command's access to the user: the output streams, their style, and cancellation by Ctrl-C. */
 public interface Console {
-    /** The streams and the environment of the process. */
+    /** Returns the standard streams and the environment of the process. */
     Streams streams();
 
-    /** Takes results. */
+    /** Returns standard output, which is for results only. */
     Output out();
 
-    /** Takes everything else. */
+    /** Returns standard error, which is for errors, warnings, notes and progress. */
     ErrorOutput messages();
 
-    /** Whether output has colors. */
+    /** Returns whether standard output is coloured or plain. */
     Style style();
 
     /** Whether the running command writes its CSV for a spreadsheet. */
     boolean forSpreadsheet();
 
-    /** Tells whether the user has pressed Ctrl-C. */
+    /** Returns the signal that a command checks to detect Ctrl-C. */
     Cancellation cancellation();
 }

@@ -7,12 +7,12 @@ import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Records as comma-separated values. The first line holds the names. */
+/** Writes records as CSV, after a header line with the column names. */
 final class CsvRows implements Rows {
     private final CsvWriter out;
     private final List<Column> columns;
     private final int lastBytes;
-    private boolean begun;
+    private boolean headerWritten;
 
     CsvRows(CsvWriter out, List<Column> columns) {
         this.out = out;
@@ -22,7 +22,7 @@ final class CsvRows implements Rows {
 
     @Override
     public void add(@Nullable Object... cells) throws IOException {
-        begin();
+        writeHeader();
         boolean text = Rows.allText(cells);
         List<String> line = new ArrayList<>();
         for (int i = 0; i < cells.length; i++) {
@@ -44,14 +44,14 @@ final class CsvRows implements Rows {
 
     @Override
     public void close() throws IOException {
-        begin();
+        writeHeader();
     }
 
-    private void begin() throws IOException {
-        if (begun) {
+    private void writeHeader() throws IOException {
+        if (headerWritten) {
             return;
         }
-        begun = true;
+        headerWritten = true;
         List<String> line = new ArrayList<>();
         for (int i = 0; i < columns.size(); i++) {
             line.add(columns.get(i).name());

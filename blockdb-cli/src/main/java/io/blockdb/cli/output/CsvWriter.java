@@ -10,13 +10,17 @@ import java.util.regex.Pattern;
 /**
  * Writes lines of comma-separated values (RFC 4180) in UTF-8.
  *
- * <p>For spreadsheets it begins with a byte-order mark, because they assume another encoding without one, and ends
- * lines with a carriage return too. What looks like a formula gets an apostrophe before it.
+ * <p>Output for spreadsheets begins with a byte-order mark, without which they assume another encoding, and uses CRLF
+ * line endings. To prevent formula injection, text that looks like a formula is prefixed with an apostrophe.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class CsvWriter {
-    /** A spreadsheet that expects semicolons or tabs begins a new cell behind these, whatever the quotes say. */
+    /**
+     * Matches the positions in a field at which a spreadsheet could see the start of a formula. They include those
+     * after a semicolon, tab or line break, where a spreadsheet that expects semicolons or tabs begins a new cell
+     * regardless of quoting.
+     */
     private static final Pattern FORMULA =
             Pattern.compile("^(?=[\\t\\r\\n\\x00])|(?<=^|[;\\t\\r\\n])(?=[ \"]*+[=+\\-@＝＋－＠])");
 
@@ -31,7 +35,7 @@ public final class CsvWriter {
         this.forSpreadsheet = forSpreadsheet;
     }
 
-    /** Writes one line. */
+    /** Writes one line, and quotes the fields that need it. */
     public void line(List<String> fields) throws IOException {
         StringJoiner line =
                 new StringJoiner(",", forSpreadsheet && !begun ? "\ufeff" : "", forSpreadsheet ? "\r\n" : "\n");

@@ -2,11 +2,11 @@ package io.blockdb.cli.output;
 
 import java.util.Locale;
 
-/** Formats durations for people. */
+/** Formats durations in a human-readable form. */
 public final class DurationText {
     private DurationText() {}
 
-    /** A short duration in a suitable unit, usually with three digits. */
+    /** Formats a short duration in ns, µs, ms or s, usually with three significant digits. */
     public static String nanos(long nanos) {
         double number = nanos;
         String[] units = {"ns", "µs", "ms", "s"};
@@ -19,7 +19,7 @@ public final class DurationText {
         return String.format(Locale.ROOT, digits + " " + units[unit], number);
     }
 
-    /** A longer duration in milliseconds, or in seconds if it is at least one. */
+    /** Formats a duration in whole milliseconds or, from one second upwards, in seconds with one decimal place. */
     public static String format(long micros) {
         return micros < 1_000_000 ? micros / 1000 + " ms" : String.format(Locale.ROOT, "%,.1f s", micros / 1_000_000.0);
     }

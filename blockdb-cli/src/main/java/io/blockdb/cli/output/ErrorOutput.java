@@ -6,10 +6,10 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Standard error: errors, notes and progress, in UTF-8, one line each. A message that cannot be written is dropped,
- * because there is nowhere else to report it.
+ * Writes errors, warnings, notes and progress to standard error, in UTF-8 and one line each. A message that cannot be
+ * written is dropped, because there is nowhere else to report it.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class ErrorOutput {
     private final PrintStream target;
@@ -19,7 +19,7 @@ public final class ErrorOutput {
         this.target = new PrintStream(streams.err(), true, StandardCharsets.UTF_8);
     }
 
-    /** The stream, for code that writes to it directly. */
+    /** Returns the underlying stream, for code that writes to standard error directly. */
     public PrintStream stream() {
         return target;
     }
@@ -37,23 +37,25 @@ public final class ErrorOutput {
         line(style.bad("Error:") + " " + Text.printable(message));
     }
 
-    /** Prints why a result may not be what the user expects. */
+    /** Prints a line that begins with {@code Warning:}, for a result that may not be what the user expects. */
     public void warning(String message) {
         line("Warning: " + Text.printable(message));
     }
 
-    /** Prints something that the user should know, although nothing went wrong. */
+    /** Prints a line that begins with {@code Note:}, for information when nothing went wrong. */
     public void note(String message) {
         line("Note: " + Text.printable(message));
     }
 
-    /** Prints why the answer to a read may lack something. */
+    /** Prints why a read's result may be incomplete: notes about expired records, and warnings about recording gaps. */
     public void notes(ReadNotes notes) {
         notes.expiry().forEach(this::note);
         notes.breaks().forEach(this::warning);
     }
 
-    /** Prints a line as it is. Keys and values in it must be {@link Text#printable}. */
+    /**
+     * Prints a line without a prefix or escaping. The caller must pass keys and values through {@link Text#printable}.
+     */
     public void line(String text) {
         target.print(text + "\n");
         target.flush();

@@ -17,20 +17,20 @@ import java.nio.file.FileSystemException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How an exception is reported to the user.
+ * The message and exit code with which an exception is reported to the user.
  *
  * @param code an {@link ExitCode}
  * @param message one sentence; if it is empty, nothing is printed
- * @param bare whether the message is printed without {@code Error:}
+ * @param bare whether the message is printed without the prefix {@code Error:}
  */
 public record ErrorReport(int code, String message, boolean bare) {
-    /** How many causes in a chain are examined. */
+    /** The maximum depth to which an exception's chain of causes is searched. */
     private static final int CAUSES_MAX = 20;
 
-    /** The smallest heap that is recommended, in megabytes. */
-    private static final long SENSIBLE_HEAP = 256;
+    /** The smallest heap size, in megabytes, that the out-of-memory message recommends. */
+    private static final long RECOMMENDED_HEAP_MIN_MB = 256;
 
-    /** The message for an absent key. */
+    /** The report for a key that does not exist. */
     public static final ErrorReport NOT_FOUND = new ErrorReport(ExitCode.NO, "Key not found", true);
 
     /** Prints the message to standard error and returns the exit code. */
@@ -65,13 +65,16 @@ public record ErrorReport(int code, String message, boolean bare) {
         if (code == ErrorCode.INTERNAL && !(thrown instanceof IOException)) {
             return new ErrorReport(ExitCode.COULD_NOT, "internal error (--debug shows where): " + thrown, false);
         }
-        String wayOn = code == ErrorCode.DAMAGED
+        String advice = code == ErrorCode.DAMAGED
                 ? ". 'verify' lists all corruption, 'verify --repair' repairs what it can"
                 : thrown instanceof DatabaseInUseException ? ". If a server has it open, use --url" : "";
-        return new ErrorReport(exitCode(code, thrown), text(thrown) + wayOn, code == ErrorCode.ERASED);
+        return new ErrorReport(exitCode(code, thrown), text(thrown) + advice, code == ErrorCode.ERASED);
     }
 
-    /** A refusal by the ledger's rules is an answer. The same code from elsewhere is wrong usage or a failure. */
+    /**
+     * Maps an error to an exit code. A rejection by the ledger's own rules, or a rejected backup, is a negative result
+     * (1). The same error code from another source means wrong usage (2) or a failure (3).
+     */
     private static int exitCode(ErrorCode code, Throwable thrown) {
         boolean byRules = thrown instanceof BackupRefusedException
                 || (thrown instanceof RefusedException refused && refused.reason() != RefusedException.Reason.INVALID);
@@ -94,7 +97,7 @@ public record ErrorReport(int code, String message, boolean bare) {
         };
     }
 
-    /** Returns the lack of memory that caused a failure, or null. */
+    /** Returns the {@link OutOfMemoryError} in an exception's chain of causes, or null if there is none. */
     public static @Nullable OutOfMemoryError outOfMemory(Throwable thrown) {
         Throwable cause = thrown;
         for (int depth = 0; cause != null && depth < CAUSES_MAX; depth++) {
@@ -107,15 +110,15 @@ public record ErrorReport(int code, String message, boolean bare) {
     }
 
     /**
-     * Returns the message of an exception as a sentence. The messages of file system exceptions are only the file's
-     * name.
+     * Returns an exception's message as a sentence for the user. It adds advice for some errors, and an explanation for
+     * file system exceptions, whose own message is only a file name.
      */
     public static String text(Throwable thrown) {
         String message = thrown.getMessage();
         if (thrown instanceof OutOfMemoryError) {
             long heap = Runtime.getRuntime().maxMemory() >> 20;
             return "not enough memory (" + message + "): Java may use " + heap
-                    + " MB. Give it more, such as BLOCKDB_JAVA_OPTS=-Xmx" + Math.max(SENSIBLE_HEAP, 2 * heap)
+                    + " MB. Give it more, such as BLOCKDB_JAVA_OPTS=-Xmx" + Math.max(RECOMMENDED_HEAP_MIN_MB, 2 * heap)
                     + "m, and run the command again";
         }
         if (thrown instanceof FileSystemException file && file.getReason() == null) {
@@ -124,13 +127,13 @@ public record ErrorReport(int code, String message, boolean bare) {
         if (thrown instanceof CallException call && call.problem() != null) {
             String token =
                     call.code() == ErrorCode.UNAUTHORIZED ? "; give a token with --token-file or BLOCKDB_TOKEN" : "";
-            String foreign = call.isInDoubt()
+            String inDoubtNote = call.isInDoubt()
                     ? ". It is not known whether the request was carried out: a proxy may have passed it on"
                     : "";
             String advice = call.problem().isGatewayFailure()
                     ? ": check that BlockDB is running, and read the proxy's log"
                     : ": check --url";
-            return message + (call.problem().ours() ? token : advice + foreign);
+            return message + (call.problem().ours() ? token : advice + inDoubtNote);
         }
         if (thrown instanceof FileNotFoundException) {
             return "cannot open " + message;

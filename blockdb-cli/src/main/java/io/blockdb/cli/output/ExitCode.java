@@ -5,21 +5,24 @@ import java.util.Map;
 
 /** The exit codes of the commands. Scripts depend on these numbers, so they never change. */
 public final class ExitCode {
-    /** Done. */
+    /** The command succeeded. */
     public static final int DONE = 0;
-    /** The answer is no: not found, refused, erased, damage or a problem found. */
+    /**
+     * The result is negative: something was not found, was rejected or is erased, or a check found corruption or
+     * another problem.
+     */
     public static final int NO = 1;
     /** The command was used wrongly; nothing was done. */
     public static final int USAGE = 2;
-    /** The command failed: I/O error, damage, database in use, or no database. */
+    /** The command failed: there was an I/O error, or the database is corrupt, in use or missing. */
     public static final int COULD_NOT = 3;
 
-    /** Ended by Ctrl-C, as shells number it. */
+    /** The command was cancelled with Ctrl-C. The number is the shell convention of 128 plus SIGINT. */
     static final int INTERRUPTED = 130;
 
     private ExitCode() {}
 
-    /** The list that every help text shows, in picocli's form. */
+    /** Returns each exit code with its description, in the form in which picocli prints them in every help text. */
     public static Map<String, String> descriptions() {
         Map<String, String> list = new LinkedHashMap<>();
         list.put("0", "done");

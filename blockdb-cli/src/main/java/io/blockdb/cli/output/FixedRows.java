@@ -5,18 +5,21 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Records in columns of a fixed width, for records that arrive one by one and are shown at once. */
+/**
+ * Writes records in fixed-width columns. It suits streams of records, because each row is written as soon as it
+ * arrives.
+ */
 public final class FixedRows implements Rows {
-    private static final int NUMBER = 11;
-    private static final int TIME = 20;
-    /** A longer text moves the rest of its line. */
-    private static final int TEXT = 8;
+    private static final int NUMBER_WIDTH = 11;
+    private static final int TIME_WIDTH = 20;
+    /** The minimum width of a text column. A longer cell shifts the following cells to the right. */
+    private static final int TEXT_WIDTH = 8;
 
-    private static final int BYTES = 24;
+    private static final int BYTES_WIDTH = 24;
 
     private final Output out;
     private final List<Column> columns;
-    private boolean begun;
+    private boolean headerWritten;
 
     public FixedRows(Output out, List<Column> columns) {
         this.out = out;
@@ -25,8 +28,8 @@ public final class FixedRows implements Rows {
 
     @Override
     public void add(@Nullable Object... cells) throws IOException {
-        if (!begun) {
-            begun = true;
+        if (!headerWritten) {
+            headerWritten = true;
             line(columns.stream().map(Column::heading).toArray(String[]::new));
         }
         String[] row = new String[cells.length];
@@ -57,13 +60,13 @@ public final class FixedRows implements Rows {
             line.append(line.isEmpty() ? "" : " ");
             switch (columns.get(i).kind()) {
                 case NUMBER -> {
-                    int width = Math.max(NUMBER, columns.get(i).heading().length());
+                    int width = Math.max(NUMBER_WIDTH, columns.get(i).heading().length());
                     line.append(" ".repeat(Math.max(0, width - row[i].length())))
                             .append(row[i]);
                 }
-                case TIME -> padded(line, row[i], TIME);
-                case BYTES -> padded(line.append("  "), row[i], BYTES);
-                default -> padded(line.append("  "), row[i], TEXT);
+                case TIME -> padded(line, row[i], TIME_WIDTH);
+                case BYTES -> padded(line.append("  "), row[i], BYTES_WIDTH);
+                default -> padded(line.append("  "), row[i], TEXT_WIDTH);
             }
         }
         out.line(line.toString().stripTrailing());

@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Records as JSON objects: one a line, or the elements of an array. */
+/** Writes records as JSON objects, either as JSON lines or as the elements of one array. */
 final class JsonRows implements Rows {
-    /** How the objects are arranged. */
+    /** How the JSON objects of the records are arranged in the output. */
     enum Shape {
-        /** Each on a line of its own. */
+        /** JSON lines: each object is on its own line. */
         LINES,
-        /** In one array, an element a line. */
+        /** One JSON array, with each element on its own line. */
         ARRAY
     }
 
@@ -32,7 +32,7 @@ final class JsonRows implements Rows {
             .build();
     private @Nullable JsonGenerator json;
     private long count;
-    private boolean saidUnproved;
+    private boolean wroteUnproved;
 
     JsonRows(Output out, List<Column> columns, Shape shape, boolean base64) {
         this.out = out;
@@ -65,7 +65,7 @@ final class JsonRows implements Rows {
         if (!out.unproved().isEmpty()) {
             generator.writeFieldName("unproved");
             write(generator, out.unproved(), text);
-            saidUnproved = true;
+            wroteUnproved = true;
         }
         if (out.claims() != null) {
             generator.writeFieldName("claims");
@@ -113,8 +113,8 @@ final class JsonRows implements Rows {
 
     @Override
     public void close() throws IOException {
-        if ((!out.unproved().isEmpty() && !saidUnproved) || (out.claims() != null && count == 0)) {
-            add(); // The list is empty, or its verdict came after its last record.
+        if ((!out.unproved().isEmpty() && !wroteUnproved) || (out.claims() != null && count == 0)) {
+            add(); // Print the verdict in an object of its own, because no record has carried it.
         }
         if (shape == Shape.ARRAY) {
             out.text(count == 0 ? "[]\n" : "\n]\n");

@@ -1,13 +1,13 @@
 package io.blockdb.cli.output;
 
 /**
- * The engine asks whether the volume of an empty {@code ledger/} is mounted. That question comes before all other
- * advice.
+ * Recognises the storage engine's hint that an empty {@code ledger/} directory may be an unmounted volume. Commands
+ * give that hint priority over all other repair advice.
  */
 public final class MountQuestion {
     private MountQuestion() {}
 
-    /** Whether a message of the engine asks it. */
+    /** Returns whether an engine message asks the user to check that the ledger's volume is mounted. */
     public static boolean isIn(String message) {
         return message.contains("is it mounted?");
     }

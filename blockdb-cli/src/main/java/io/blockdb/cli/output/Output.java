@@ -8,10 +8,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Standard output: results and nothing else, in UTF-8, buffered until {@link #flush}. Unlike a {@code PrintStream}, it
- * does not ignore a failed write, but throws an {@link OutputException}.
+ * Writes results, and nothing else, to standard output. The output is UTF-8, and is buffered until {@link #flush}.
+ * Unlike a {@code PrintStream}, this class throws an {@link OutputException} if a write fails.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class Output extends OutputStream {
     private static final int BUFFER_SIZE = 64 << 10;
@@ -23,18 +23,25 @@ public final class Output extends OutputStream {
     private List<String> unproved = List.of();
     private @Nullable String claims;
 
-    /** @param cancellation checked before every write, so that Ctrl-C also ends a long result */
+    /**
+     * Creates a buffered output on a stream.
+     *
+     * @param cancellation checked before every write, so that Ctrl-C also ends a long result
+     */
     public Output(OutputStream target, Cancellation cancellation) {
         this.target = target;
         this.cancellation = cancellation;
     }
 
-    /** Names what the running command could not check. Its JSON then says so in the field {@code unproved}. */
+    /**
+     * Sets the keywords, such as {@code gaps}, for what the running command could not prove. JSON output lists them in
+     * the field {@code unproved}.
+     */
     public void unproved(List<String> words) {
         unproved = words;
     }
 
-    /** Adds a word to those of {@link #unproved(List)}. */
+    /** Adds a keyword to the JSON field {@code unproved}, unless it is already listed. See {@link #unproved(List)}. */
     public void alsoUnproved(String word) {
         unproved = Stream.concat(unproved.stream(), Stream.of(word)).distinct().toList();
     }
@@ -43,7 +50,7 @@ public final class Output extends OutputStream {
         return unproved;
     }
 
-    /** Sets the JSON of the field {@code claims} for the running command; null for none. */
+    /** Sets the running command's verdict, as JSON that is output in the field {@code claims}; null for none. */
     public void claims(@Nullable String json) {
         claims = json;
     }
@@ -53,13 +60,13 @@ public final class Output extends OutputStream {
         return claims;
     }
 
-    /** Writes a text and ends the line. */
+    /** Writes a string and a newline. */
     public void line(String text) throws IOException {
         text(text);
         write('\n');
     }
 
-    /** Writes a text. */
+    /** Writes a string without a newline. */
     public void text(String text) throws IOException {
         write(text.getBytes(StandardCharsets.UTF_8));
     }
@@ -79,7 +86,7 @@ public final class Output extends OutputStream {
             drain();
         }
         if (length > buffer.length) {
-            pass(bytes, offset, length);
+            writeToTarget(bytes, offset, length);
         } else {
             System.arraycopy(bytes, offset, buffer, buffered, length);
             buffered += length;
@@ -96,22 +103,25 @@ public final class Output extends OutputStream {
         }
     }
 
-    /** Flushes. Standard output itself stays open: it is the process's. */
+    /** Flushes the buffer. Standard output itself stays open, because it belongs to the process. */
     @Override
     public void close() throws IOException {
         flush();
     }
 
-    /** Drops what could not be written, because it would fail again at the end of the process. */
+    /**
+     * Writes out the buffer. The buffer is emptied even if the write fails, because a retry at the end of the process
+     * would fail again.
+     */
     private void drain() throws IOException {
         int length = buffered;
         buffered = 0;
         if (length > 0) {
-            pass(buffer, 0, length);
+            writeToTarget(buffer, 0, length);
         }
     }
 
-    private void pass(byte[] bytes, int offset, int length) throws IOException {
+    private void writeToTarget(byte[] bytes, int offset, int length) throws IOException {
         try {
             target.write(bytes, offset, length);
         } catch (IOException e) {

@@ -3,7 +3,7 @@ package io.blockdb.cli.output;
 import java.io.IOException;
 import java.util.stream.Stream;
 
-/** Standard output cannot be written to: its reader has gone, or it is a file on a full disk. */
+/** Thrown if standard output cannot be written to, for example because it is a broken pipe or a file on a full disk. */
 public final class OutputException extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -11,7 +11,10 @@ public final class OutputException extends IOException {
         super("cannot write the result: " + cause.getMessage(), cause);
     }
 
-    /** Whether the reader of a pipe has gone, as {@code head} does when it has read enough. That is not an error. */
+    /**
+     * Returns whether the cause is a broken pipe: the reader has exited, as {@code head} does when it has read enough.
+     * The command line does not treat that as an error.
+     */
     public boolean readerGone() {
         IOException cause = (IOException) getCause();
         String message = cause == null ? null : cause.getMessage();

@@ -4,17 +4,17 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** How results are written. */
+/** The formats in which commands print their results, selected with {@code --output}. */
 public enum OutputFormat {
-    /** For a person: aligned columns, or a sentence. */
+    /** Human-readable output: aligned columns, or a sentence. */
     TABLE,
     /** One JSON value. */
     JSON,
-    /** One JSON object a line. */
+    /** JSON lines: one JSON object per line. */
     JSONL,
-    /** Comma-separated values of RFC 4180, with a line of names. */
+    /** Comma-separated values (RFC 4180), with a header line. */
     CSV,
-    /** The bytes of values, and nothing else: no heading, no escapes. */
+    /** The raw bytes of values, without a heading or escaping. */
     RAW;
 
     @Override
@@ -22,7 +22,7 @@ public enum OutputFormat {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** The format of that name, in any case, or null if there is none. */
+    /** Returns the format with the given name, ignoring case, or null if there is none. */
     public static @Nullable OutputFormat named(String name) {
         for (OutputFormat format : values()) {
             if (format.toString().equalsIgnoreCase(name)) {
@@ -33,14 +33,14 @@ public enum OutputFormat {
     }
 
     /**
-     * Returns the supported format that is nearest to the one chosen for all commands: the same one, or JSON instead of
-     * JSON lines and vice versa. Returns null if there is none.
+     * Returns the requested format if a command supports it. Otherwise substitutes JSON for JSON lines or vice versa,
+     * if that is supported. Returns null if neither applies.
      */
-    public static @Nullable OutputFormat nearest(OutputFormat wish, List<OutputFormat> possible) {
-        if (possible.contains(wish)) {
-            return wish;
+    public static @Nullable OutputFormat nearest(OutputFormat requested, List<OutputFormat> supported) {
+        if (supported.contains(requested)) {
+            return requested;
         }
-        OutputFormat twin = wish == JSON ? JSONL : wish == JSONL ? JSON : TABLE;
-        return twin != TABLE && possible.contains(twin) ? twin : null;
+        OutputFormat substitute = requested == JSON ? JSONL : requested == JSONL ? JSON : TABLE;
+        return substitute != TABLE && supported.contains(substitute) ? substitute : null;
     }
 }

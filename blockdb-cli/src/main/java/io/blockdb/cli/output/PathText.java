@@ -22,8 +22,8 @@ public final class PathText implements ITypeConverter<Path> {
     }
 
     /**
-     * The path of a text. {@code ~} and {@code ~/…} are in the home directory of the user; any other name that begins
-     * with {@code ~} is a plain file name, because editors and office programs create such files.
+     * Converts a string to a path. {@code ~} and {@code ~/…} refer to the user's home directory. Any other name that
+     * begins with {@code ~} is a literal file name, because editors and office programs create such files.
      */
     public static Path of(String text) {
         return text.equals("~") || text.startsWith("~/") || text.startsWith("~" + File.separator)
@@ -31,7 +31,10 @@ public final class PathText implements ITypeConverter<Path> {
                 : Path.of(text);
     }
 
-    /** The path of a data directory. The home directory of another user, as in {@code ~ann/db}, is refused. */
+    /**
+     * Converts an argument to the path of a data directory. It expands {@code ~}, but rejects another user's home
+     * directory, as in {@code ~ann/db}.
+     */
     public static final class DirectoryConverter implements ITypeConverter<Path> {
         @Override
         public Path convert(String text) {

@@ -10,18 +10,26 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Escapes the control characters in rows of CSV and TSV, so that no value can give commands to a terminal. Tabs and the
- * ends of lines stay. Each write must be whole characters of UTF-8.
+ * Escapes the control characters in CSV and TSV output, so that stored values cannot inject escape sequences into a
+ * terminal. Tabs and line endings are kept. Each write must consist of whole UTF-8 characters.
  */
 public final class PrintableLines extends FilterOutputStream {
-    /** A carriage return is harmless only before a line feed. Elsewhere it lets a value overwrite its row. */
+    /**
+     * Matches what needs escaping: all text except tabs and line endings. That includes a carriage return without a
+     * line feed, with which a value could overwrite its row.
+     */
     private static final Pattern TEXT = Pattern.compile("[^\\t\\r\\n]+|\\r(?!\\n)");
 
     private PrintableLines(OutputStream out) {
         super(out);
     }
 
-    /** @param out leads to standard output. If that is a pipe or a file, it gets every byte as it is */
+    /**
+     * Wraps a stream so that it escapes control characters if standard output is a terminal. For a pipe or a file,
+     * returns the stream unchanged.
+     *
+     * @param out a stream that writes to standard output
+     */
     public static OutputStream onTerminal(Console console, OutputStream out) {
         return console.streams().outIsTerminal() ? new PrintableLines(out) : out;
     }

@@ -4,14 +4,15 @@ import io.blockdb.text.Sizes;
 import java.util.Locale;
 
 /**
- * Shows the progress of a long command: as a bar on a terminal, elsewhere not at all or as a line from time to time.
+ * Shows the progress of a long command on standard error. On a terminal it draws a bar. Elsewhere it prints nothing or,
+ * optionally, a line every ten seconds.
  */
 public final class ProgressBar implements AutoCloseable {
     private static final int CELLS = 20;
     private static final long REDRAW_NANOS = 100_000_000;
     private static final long LINE_NANOS = 10_000_000_000L;
 
-    /** After how many nanoseconds the remaining time can be estimated. */
+    /** How long a command must have run before its remaining time is estimated. */
     private static final long ESTIMATE_NANOS = 1_000_000_000;
 
     private final Streams streams;
@@ -21,20 +22,27 @@ public final class ProgressBar implements AutoCloseable {
     private final boolean visible;
     private final String title;
     private final long begunAt;
-    /** What was done before this command began, which does not count for its rate. */
+    /**
+     * The amount of work that was done before this command began. It is excluded from the rate that estimates the
+     * remaining time.
+     */
     private long doneBefore;
 
     private long shownAt;
     private boolean drawn;
-    /** The width of the terminal; 0 if it is not known yet. */
+    /** The terminal's width in columns; 0 until the bar is first drawn. */
     private int columns;
 
-    /** A bar on a terminal, nothing elsewhere. */
+    /** Creates a progress bar that is shown only on a terminal. */
     public ProgressBar(Console console, String title) {
         this(console, title, false);
     }
 
-    /** @param lines whether to print a line every ten seconds if there is no terminal */
+    /**
+     * Creates a progress bar.
+     *
+     * @param lines whether to print a line every ten seconds if there is no terminal
+     */
     public ProgressBar(Console console, String title, boolean lines) {
         this.streams = console.streams();
         this.messages = console.messages();
@@ -48,9 +56,10 @@ public final class ProgressBar implements AutoCloseable {
     }
 
     /**
-     * Draws the bar, at most ten times a second, unless the command was cancelled.
+     * Draws the bar, at most ten times a second. Throws if the command was cancelled.
      *
-     * @param total the whole, of which {@code done} is done; 0 if it is not known
+     * @param total the total amount of work, in the unit of {@code done}; 0 if unknown, in which case {@code done} is
+     *     shown as a size in bytes
      * @param detail text to show after the bar
      */
     public void show(long done, long total, String detail) {
@@ -59,19 +68,25 @@ public final class ProgressBar implements AutoCloseable {
         }
     }
 
-    /** Shows the state of work that has no known end. */
+    /** Shows a status message without a bar, for work whose total is unknown. */
     public void show(String detail) {
         if (due()) {
             print(title + ": " + detail);
         }
     }
 
-    /** Sets what was done before this command began. */
+    /**
+     * Sets the amount of work that was done before this command began, so that it does not distort the estimate of the
+     * remaining time.
+     */
     public void startAt(long done) {
         doneBefore = done;
     }
 
-    /** Like {@link #show}, with the remaining time. */
+    /**
+     * Draws the bar, followed by an estimate of the remaining time. The parameters are those of
+     * {@link #show(long, long, String)}.
+     */
     public void showWithTimeLeft(long done, long total, String detail) {
         if (due()) {
             print(bar(done, total, detail + timeLeft(done, total)));
@@ -79,8 +94,8 @@ public final class ProgressBar implements AutoCloseable {
     }
 
     /**
-     * Whether {@link #show} would print anything now. If not, the caller can skip formatting the text. Throws if the
-     * command was cancelled.
+     * Returns whether {@link #show} would print anything now. If not, the caller can skip formatting the text. Throws
+     * if the command was cancelled.
      */
     public boolean due() {
         cancellation.check();
@@ -122,7 +137,7 @@ public final class ProgressBar implements AutoCloseable {
             if (columns == 0) {
                 columns = TerminalWidth.columns(streams);
             }
-            // If the bar continued on the next line, only that line could be erased.
+            // Truncate the bar to one line, because only the last line of a wrapped bar could be erased.
             messages.stream().print("\r\u001b[K" + TerminalWidth.cut(text, columns - 1));
             messages.stream().flush();
         } else {

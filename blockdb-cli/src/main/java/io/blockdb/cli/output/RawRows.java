@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records as plain bytes: the columns that a table shows, separated by tabs, one record on each line. There is no
- * heading and nothing is escaped, so values with tabs or line feeds need another format.
+ * Writes records as raw bytes: the columns that a table would show, separated by tabs, with one record per line. There
+ * is no heading and nothing is escaped, so values with tabs or line feeds need another format.
  */
 final class RawRows implements Rows {
     private final Output out;

@@ -15,16 +15,17 @@ public interface Rows extends Closeable {
     /**
      * Writes a record.
      *
-     * @param cells a value for each column, or null if there is none
+     * @param cells one cell for each column; a null cell means that the record has no value there
      */
     void add(@Nullable Object... cells) throws IOException;
 
-    /** Completes the output, but does not close it. */
+    /** Writes any pending rows and closing syntax. The underlying stream stays open. */
     @Override
     void close() throws IOException;
 
     /**
-     * Writes any number of records. A switch statement, not an expression, for the reason given in {@code CommandTree}.
+     * Returns a writer for any number of records in the given format. It uses a switch statement, because a switch
+     * expression could make the JVM load every implementation at startup.
      */
     static Rows of(OutputFormat format, Console console, List<Column> columns) {
         switch (format) {
@@ -46,15 +47,15 @@ public interface Rows extends Closeable {
     }
 
     /**
-     * Writes one record as a JSON object.
+     * Returns a writer that prints a single record as a JSON object.
      *
-     * @param base64 whether keys and values are base64 even if they are text
+     * @param base64 whether keys and values are written in base64 even if they are valid UTF-8
      */
     static Rows object(Output out, List<Column> columns, boolean base64) {
         return new JsonRows(out, columns, JsonRows.Shape.LINES, base64);
     }
 
-    /** Whether all keys and values among the cells are text. */
+    /** Returns whether all keys and values among the cells are valid UTF-8. */
     static boolean allText(@Nullable Object[] cells) {
         for (Object cell : cells) {
             if (cell instanceof byte[] bytes && Utf8.decode(bytes) == null) {
@@ -64,7 +65,10 @@ public interface Rows extends Closeable {
         return true;
     }
 
-    /** The index of the last column of bytes, after which {@code encoding} is written; -1 if there is none. */
+    /**
+     * Returns the index of the last key or value column, after which the field {@code encoding} is written; -1 if there
+     * is no such column.
+     */
     static int lastBytes(List<Column> columns) {
         int last = -1;
         for (int i = 0; i < columns.size(); i++) {

@@ -5,13 +5,13 @@ import java.io.OutputStream;
 import java.util.Map;
 
 /**
- * The streams and the environment of a process.
+ * The standard streams and the environment of a process.
  *
  * @param in standard input
  * @param out standard output, unbuffered
  * @param err standard error, unbuffered
- * @param terminals which of the three are a terminal: the digits of their file descriptors, such as {@code 012}
- * @param environment the environment's variables
+ * @param terminals the file descriptor numbers of the streams that are terminals, such as {@code 012} for all three
+ * @param environment the environment variables
  */
 public record Streams(
         InputStream in, OutputStream out, OutputStream err, String terminals, Map<String, String> environment) {
@@ -27,7 +27,7 @@ public record Streams(
         return terminals.contains("2");
     }
 
-    /** The value of a variable, or an empty string if it is not set. */
+    /** Returns the value of an environment variable, or an empty string if it is not set. */
     public String variable(String name) {
         return environment.getOrDefault(name, "");
     }

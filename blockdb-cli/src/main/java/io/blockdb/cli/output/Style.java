@@ -1,10 +1,10 @@
 package io.blockdb.cli.output;
 
-/** Colours for a terminal, or none. Immutable. */
+/** Highlights text for a terminal, or leaves it plain. Immutable. */
 public enum Style {
-    /** Escape sequences of ANSI terminals. */
+    /** Highlights text with ANSI escape sequences. */
     COLOURED,
-    /** Text as it is. */
+    /** Leaves text unchanged. */
     PLAIN;
 
     public String good(String text) {

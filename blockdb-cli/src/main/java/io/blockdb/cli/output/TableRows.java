@@ -9,9 +9,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records in aligned columns. The first records decide how wide the columns are; the others are written as they come,
- * so that a table of any length takes constant memory. On a terminal no line is longer than the terminal is wide: the
- * widest columns are narrowed first, and a text that does not fit ends with an ellipsis. Elsewhere nothing is cut.
+ * Writes records in aligned columns. The first 200 records determine the column widths. Later records are written as
+ * they arrive, so that a table of any length takes constant memory.
+ *
+ * <p>On a terminal, lines are limited to the terminal's width: the widest columns are narrowed first, and a cell that
+ * does not fit ends with an ellipsis. Elsewhere nothing is truncated.
  */
 public final class TableRows implements Rows {
     private static final int ROWS_MEASURED = 200;
@@ -23,7 +25,7 @@ public final class TableRows implements Rows {
     private final Style style;
     private final int lineWidth;
     private final List<Column> columns;
-    private final List<String[]> waiting = new ArrayList<>();
+    private final List<String[]> bufferedRows = new ArrayList<>();
     private int @Nullable [] widths;
 
     TableRows(Console console, List<Column> columns) {
@@ -43,20 +45,20 @@ public final class TableRows implements Rows {
             write(row, widths, false);
             return;
         }
-        waiting.add(row);
-        if (waiting.size() == ROWS_MEASURED) {
+        bufferedRows.add(row);
+        if (bufferedRows.size() == ROWS_MEASURED) {
             begin();
         }
     }
 
     @Override
     public void close() throws IOException {
-        if (widths == null && !waiting.isEmpty()) {
+        if (widths == null && !bufferedRows.isEmpty()) {
             begin();
         }
     }
 
-    /** The moment in UTC, to the microsecond. */
+    /** Formats a time, given in microseconds since the Unix epoch, as an ISO 8601 timestamp in UTC. */
     public static String time(long micros) {
         return Instant.EPOCH.plus(micros, ChronoUnit.MICROS).toString();
     }
@@ -90,10 +92,10 @@ public final class TableRows implements Rows {
         for (int i = 0; i < measured.length; i++) {
             headings[i] = columns.get(i).heading();
             measured[i] = headings[i].length();
-            for (String[] row : waiting) {
+            for (String[] row : bufferedRows) {
                 // On a terminal the last column may take whatever is left; it is not padded.
-                int most = lineWidth > 0 && i == last ? lineWidth : WIDTH_MAX;
-                measured[i] = Math.max(measured[i], Math.min(most, TerminalWidth.of(row[i])));
+                int maxWidth = lineWidth > 0 && i == last ? lineWidth : WIDTH_MAX;
+                measured[i] = Math.max(measured[i], Math.min(maxWidth, TerminalWidth.of(row[i])));
             }
         }
         if (lineWidth > 0) {
@@ -101,13 +103,16 @@ public final class TableRows implements Rows {
         }
         widths = measured;
         write(headings, measured, true);
-        for (String[] row : waiting) {
+        for (String[] row : bufferedRows) {
             write(row, measured, false);
         }
-        waiting.clear();
+        bufferedRows.clear();
     }
 
-    /** Narrows the widest columns of bytes and text until the line fits, or no column can be narrowed. */
+    /**
+     * Narrows the widest key, value and text columns until the line fits the terminal, or no column can be narrowed
+     * further.
+     */
     private void fit(int[] measured) {
         while (true) {
             int sum = -GAP.length();
@@ -129,7 +134,7 @@ public final class TableRows implements Rows {
         }
     }
 
-    /** Whether the column can be narrowed: a part of a text is still useful, but not a part of a number. */
+    /** Returns whether a column may be truncated. Truncated text is still useful, but a truncated number is not. */
     private static boolean canShrink(Column column) {
         return column.kind() == Column.Kind.BYTES || column.kind() == Column.Kind.TEXT;
     }
@@ -145,9 +150,9 @@ public final class TableRows implements Rows {
             boolean right = columns.get(i).kind() == Column.Kind.NUMBER
                     || columns.get(i).kind() == Column.Kind.NANOS;
             String cell = lineWidth > 0 && canShrink(columns.get(i)) ? TerminalWidth.cut(row[i], measured[i]) : row[i];
-            int missing = Math.max(0, measured[i] - TerminalWidth.of(cell));
-            line.append(" ".repeat(right ? missing : 0)).append(cell);
-            pad = GAP.length() + (right ? 0 : missing);
+            int padding = Math.max(0, measured[i] - TerminalWidth.of(cell));
+            line.append(" ".repeat(right ? padding : 0)).append(cell);
+            pad = GAP.length() + (right ? 0 : padding);
         }
         String text = lineWidth == 0 ? line.toString() : TerminalWidth.cut(line.toString(), lineWidth);
         out.line(heading ? style.strong(text) : text);

@@ -5,24 +5,27 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 
-/** The width of the terminal and of texts, in columns. */
+/** Measures the width of the terminal and the display width of strings, in columns. */
 public final class TerminalWidth {
     private static final int DEFAULT = 80;
 
     private TerminalWidth() {}
 
-    /** The width of the terminal, or 0 if standard output is not a terminal. */
+    /** Returns the terminal's width in columns, or 0 if standard output is not a terminal. */
     public static int of(Streams streams) {
         return streams.outIsTerminal() ? columns(streams) : 0;
     }
 
-    /** The width of the process's terminal. */
+    /**
+     * Returns the terminal's width in columns: from the variable {@code COLUMNS} if that is set, otherwise from
+     * {@code stty}.
+     */
     static int columns(Streams streams) {
         int set = number(streams.variable("COLUMNS"));
         return set > 0 ? set : detect();
     }
 
-    /** Asks {@code stty} for the width, because Java cannot read it. Returns the usual width if that fails. */
+    /** Runs {@code stty} to get the terminal's width, which Java cannot read itself. Returns 80 if that fails. */
     private static int detect() {
         try {
             Process process = new ProcessBuilder("stty", "size")
@@ -45,7 +48,10 @@ public final class TerminalWidth {
         return text.matches("[0-9]{1,5}") ? Integer.parseInt(text) : 0;
     }
 
-    /** The width of a text: East Asian characters and emoji take two columns, combining marks none. */
+    /**
+     * Returns the display width of a string. East Asian characters and emoji take two columns, and combining marks
+     * none.
+     */
     public static int of(String text) {
         int width = 0;
         for (int i = 0; i < text.length(); i += Character.charCount(text.codePointAt(i))) {
@@ -54,7 +60,7 @@ public final class TerminalWidth {
         return width;
     }
 
-    /** The text, or as much of it as fits with an ellipsis. */
+    /** Returns the string if it fits the given number of columns, and otherwise truncates it with an ellipsis. */
     public static String cut(String text, int columns) {
         if (2 * text.length() <= columns || of(text) <= columns) {
             return text;

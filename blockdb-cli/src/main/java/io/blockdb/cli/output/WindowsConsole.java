@@ -11,7 +11,10 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jline.nativ.Kernel32;
 
-/** Shows UTF-8 on a console of Windows, whatever its code page is. Files and pipes get the bytes unchanged. */
+/**
+ * Writes UTF-8 output to a Windows console through its Unicode API, so that it is displayed correctly under any code
+ * page. Output to files and pipes bypasses this class.
+ */
 public final class WindowsConsole extends OutputStream {
     private static final int ENABLE_VIRTUAL_TERMINAL_PROCESSING = 4;
     private static final int CHUNK = 4096;
@@ -20,7 +23,7 @@ public final class WindowsConsole extends OutputStream {
     private final CharsetDecoder decoder =
             StandardCharsets.UTF_8.newDecoder().onMalformedInput(CodingErrorAction.REPLACE);
 
-    /** Between two writes it keeps the first bytes of an incomplete character. */
+    /** The bytes that await decoding. Between writes, these are the first bytes of an incomplete UTF-8 character. */
     private final ByteBuffer bytes = ByteBuffer.allocate(CHUNK);
 
     private final CharBuffer chars = CharBuffer.allocate(CHUNK);
@@ -29,19 +32,23 @@ public final class WindowsConsole extends OutputStream {
         this.handle = handle;
     }
 
-    /** Finds out which streams of this process are consoles, and how wide these are. */
+    /**
+     * Detects which standard streams are consoles, and returns streams that write to them through this class. It also
+     * supplies {@code COLUMNS} from the console's width, unless that variable is set.
+     */
     public static Streams attach(Streams plain) {
         try {
             Map<String, String> environment = new HashMap<>(plain.environment());
-            boolean typed = Kernel32.GetConsoleMode(Kernel32.GetStdHandle(Kernel32.STD_INPUT_HANDLE), new int[1]) != 0;
+            boolean inIsConsole =
+                    Kernel32.GetConsoleMode(Kernel32.GetStdHandle(Kernel32.STD_INPUT_HANDLE), new int[1]) != 0;
             OutputStream out = open(Kernel32.STD_OUTPUT_HANDLE, plain.out(), environment);
             OutputStream err = open(Kernel32.STD_ERROR_HANDLE, plain.err(), environment);
-            String terminals = (typed ? "0" : "")
+            String terminals = (inIsConsole ? "0" : "")
                     + (out instanceof WindowsConsole ? "1" : "")
                     + (err instanceof WindowsConsole ? "2" : "");
             return new Streams(plain.in(), out, err, terminals, environment);
         } catch (LinkageError e) {
-            return plain; // A company's policy may forbid the library that JLine unpacks.
+            return plain; // A company's policy may block the native library that JLine unpacks.
         }
     }
 

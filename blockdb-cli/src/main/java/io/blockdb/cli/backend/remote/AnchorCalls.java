@@ -12,18 +12,21 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 
-/** The calls of an audit. They check the form of an answer, and prove nothing. */
+/**
+ * The API calls with which {@code audit} fetches checkpoints and anchor records. They check only that a response is
+ * well formed, and verify no signature or proof.
+ */
 public final class AnchorCalls {
     private AnchorCalls() {}
 
-    /** For each ledger, a checkpoint that covers every write that it has acknowledged. */
+    /** Returns the call that fetches, for each ledger, a checkpoint that covers all its acknowledged writes. */
     public static ApiCall<List<Checkpoint>> heads() {
         return ApiRequest.get("/api/v1/ledger/checkpoints")
                 .slow()
                 .reading(all -> all.objects("checkpoints", each -> Checkpoint.parse(each.text("checkpoint"))));
     }
 
-    /** The sequence of the first entry of a block. */
+    /** Returns the call that fetches the sequence of a block's first entry. */
     public static ApiCall<Long> firstSequence(LedgerId ledger, long height) {
         return ApiRequest.get("/api/v1/ledger/blocks")
                 .with("from", height)
@@ -34,12 +37,14 @@ public final class AnchorCalls {
                 .in(ledger);
     }
 
-    /** The newest checkpoint of each anchor. */
+    /** Returns the call that fetches the newest checkpoint that each anchor has accepted. */
     public static ApiCall<List<AnchoredCheckpoint>> newest(LedgerId ledger) {
         return records(ledger, "newest", Long.MAX_VALUE);
     }
 
-    /** A page of the time stamps of more than {@code after} blocks. */
+    /**
+     * Returns the call that fetches a page of the time-stamped checkpoints that cover more than {@code after} blocks.
+     */
     public static ApiCall<List<AnchoredCheckpoint>> stamps(LedgerId ledger, long after) {
         return records(ledger, "stamps", after);
     }

@@ -21,19 +21,21 @@ import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the user and the server know one another.
+ * The credentials for connecting to a server: an API token and the TLS configuration.
  *
- * @param token the user's token, or null
- * @param sockets makes TLS connections with the user's own files; null if there are none
+ * @param token the user's API token; null for none
+ * @param sockets creates TLS connections with the user's CA or client certificate; null if the user gave neither
  */
 public record ClientCredentials(
         @Nullable String token, @Nullable SSLSocketFactory sockets) {
     private static final int TOKEN_LENGTH_MAX = 8192;
 
     /**
-     * The token in a file, or without a file that of {@code BLOCKDB_TOKEN}. Null if there is none.
+     * Returns the API token from a file or, if {@code file} is null, from {@code BLOCKDB_TOKEN}. Returns null if
+     * neither is given.
      *
-     * @throws IllegalArgumentException if it is not a token
+     * @param variable the value of {@code BLOCKDB_TOKEN}; empty if it is not set
+     * @throws IllegalArgumentException if the file is missing or empty, or the token is malformed
      */
     public static @Nullable String token(@Nullable Path file, String variable) throws IOException {
         String origin = file == null ? "BLOCKDB_TOKEN" : "--token-file " + file;
@@ -63,9 +65,11 @@ public record ClientCredentials(
     }
 
     /**
-     * Reads the files of {@code --tls-ca}, {@code --tls-cert} and {@code --tls-key}. Null if none of them is needed.
+     * Builds a TLS socket factory from the files of {@code --tls-ca}, {@code --tls-cert} and {@code --tls-key}. Returns
+     * null if none is given, or no server uses HTTPS.
      *
-     * @throws IllegalArgumentException if one of them is invalid
+     * @throws IllegalArgumentException if a file is missing or invalid, or only one of the certificate and the key is
+     *     given
      */
     public static @Nullable SSLSocketFactory sockets(
             List<URI> servers, @Nullable Path authority, @Nullable Path certificate, @Nullable Path key)
@@ -77,17 +81,17 @@ public record ClientCredentials(
             return null;
         }
         try {
-            KeyManager[] shown = null;
+            KeyManager[] keyManagers = null;
             if (certificate != null && key != null) {
                 List<X509Certificate> chain = certificates("--tls-cert", certificate);
                 String unlock = "decrypt it with 'openssl pkey -in " + key + " -out NEW'";
-                Task<PrivateKey> own = () ->
+                Task<PrivateKey> readKey = () ->
                         PrivateKeyFile.read(key, null, unlock, chain.get(0).getPublicKey());
-                shown = TlsStores.keyManagers(pem("--tls-key", key, "a private key", own), chain);
+                keyManagers = TlsStores.keyManagers(pem("--tls-key", key, "a private key", readKey), chain);
             }
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(
-                    shown,
+                    keyManagers,
                     authority == null ? null : TlsStores.trustManagers(certificates("--tls-ca", authority)),
                     null);
             return context.getSocketFactory();
@@ -111,7 +115,7 @@ public record ClientCredentials(
         }
     }
 
-    /** Leaves out the token. */
+    /** Returns a fixed string, so that the token is never printed. */
     @Override
     public String toString() {
         return "Credentials";

@@ -17,33 +17,38 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The request that creates a table. A server of 0.3.0 applies another {@code erase_after} or rule to a table that
- * exists. So the request leaves these out, and reports them as a newer server would.
+ * The request that creates a table on a server. If the table already exists, a server of release 0.3.0 would overwrite
+ * its {@code erase_after} and its constraint. This class therefore omits conflicting values from the request, and
+ * reports them as differences, as a newer server would.
  */
 final class CreateTableRequest {
     private final List<Operation> sent = new ArrayList<>();
     private final Map<String, String> differences = new HashMap<>();
-    private final boolean listed;
+    private final boolean tableExists;
 
-    /** A request that sends all definitions. */
+    /** Creates a request that sends all definitions unchanged. */
     CreateTableRequest(List<Operation> definitions) {
         sent.addAll(definitions);
-        listed = false;
+        tableExists = false;
     }
 
-    /** @param tables what the server has now */
+    /**
+     * Creates a request without the definitions that conflict with an existing table of the same name.
+     *
+     * @param tables the server's current tables
+     */
     CreateTableRequest(List<Operation> definitions, EntryCalls.Tables tables) {
         TableName name = ((Operation.CreateTable) definitions.get(0)).table();
         StoreSnapshot.Table table = tables.tables().stream()
                 .filter(each -> each.info().name().equals(name) && each.info().declared())
                 .findAny()
                 .orElse(null);
-        listed = table != null;
+        tableExists = table != null;
         String rule = tables.rules().of(name);
         for (Operation definition : definitions) {
             if (table != null && definition instanceof Operation.SetRetention set) {
                 sent.add(withoutOtherPeriod(set, table.retention()));
-            } else if (listed
+            } else if (tableExists
                     && definition instanceof Operation.SetRule set
                     && !set.condition().equals(rule)) {
                 differences.put("require", rule);
@@ -53,7 +58,10 @@ final class CreateTableRequest {
         }
     }
 
-    /** Also leaves out a {@code keep} that is valid only together with the other period. */
+    /**
+     * Returns the retention change without an {@code erase_after} that differs from the table's current one, and
+     * records the difference. It also drops a {@code keep} that would exceed the current {@code erase_after}.
+     */
     private Operation withoutOtherPeriod(Operation.SetRetention set, RetentionRule current) {
         long period = current.eraseAfter().toSeconds();
         if (set.eraseAfter() == UNCHANGED || set.eraseAfter() == period) {
@@ -74,7 +82,7 @@ final class CreateTableRequest {
             if (answer.has("differences")) {
                 answer.object("differences").asMap().forEach((name, value) -> all.put(name, value.toString()));
             }
-            boolean created = answer.has("created") ? answer.isTrue("created") : !listed && !commit.existing();
+            boolean created = answer.has("created") ? answer.isTrue("created") : !tableExists && !commit.existing();
             return new TableCreation(commit, created, answer.items("applied", String.class), all);
         });
     }

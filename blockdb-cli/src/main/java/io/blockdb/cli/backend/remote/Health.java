@@ -11,17 +11,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state that a server reports.
+ * A server's health report, from {@code /health}.
  *
- * @param status such as {@code healthy}
+ * @param status the overall state, such as {@code healthy}
  * @param version the server's version
- * @param cause why it is not healthy, or null
- * @param warnings what its operator should know, such as that it listens without TLS
- * @param height the height of its newest block, or -1 if there is none
- * @param entries number of its entries
- * @param time the time from which it counts lifetimes, in microseconds since the Unix epoch
- * @param duties its background work; empty if it is of an older release
- * @param backupKey the id of the key that encrypts its continuous backup, or null
+ * @param cause why the server is not healthy, or null
+ * @param warnings warnings for the operator, such as that the server listens without TLS
+ * @param height the height of the newest block, or -1 if there is none
+ * @param entries the number of entries
+ * @param time the server's time, from which it counts a time to live, in microseconds since the Unix epoch
+ * @param duties the server's background tasks; empty for an older release
+ * @param backupKey the id of the key that encrypts the continuous backup, or null
  */
 public record Health(
         String status,
@@ -34,9 +34,10 @@ public record Health(
         List<ReportedDuty> duties,
         @Nullable String backupKey) {
     /**
-     * As {@link DutyStatus}. The state is text, because a newer server may know more states.
+     * The status of a background task, as a server reports it. The fields are those of {@link DutyStatus}, but the
+     * state is a string, because a newer server may have more states.
      *
-     * @param place the shard and its member; empty without shards
+     * @param place the shard and the member that run the task; empty without shards
      */
     public record ReportedDuty(
             String name,
@@ -47,7 +48,7 @@ public record Health(
             long behind,
             String unit,
             @Nullable String error) {
-        /** A duty of this process. */
+        /** Converts the status of a background task that runs in this process. */
         public static ReportedDuty of(DutyStatus duty) {
             return new ReportedDuty(
                     duty.name(),
@@ -75,19 +76,21 @@ public record Health(
         }
     }
 
-    /** Asks a server for its duties with their errors, which needs the right to audit. */
+    /**
+     * Returns the call that fetches a server's background tasks with their errors. It needs the permission to audit.
+     */
     public static ApiCall<List<ReportedDuty>> dutiesCall() {
         return AdminCalls.report("/stats/duties").map(ReportedDuty::allOf);
     }
 
-    /** Whether the server reads and writes. */
+    /** Returns whether the server reports that it serves both reads and writes. */
     public boolean isHealthy() {
         return status.equals("healthy");
     }
 
     /**
-     * The time of the server's clock or of its newest block, whichever is later. If an older server reports neither,
-     * the time of this machine.
+     * Returns the later of the server's clock and its newest block's timestamp, in microseconds since the Unix epoch.
+     * If an older server reports neither, returns this machine's time.
      */
     private static long time(ResponseFields fields) throws IOException {
         if (!fields.has("clock")) {
@@ -97,7 +100,7 @@ public record Health(
         return Math.max(clock.number("time"), clock.number("newest_block"));
     }
 
-    /** Asks a server for its state, healthy or not. */
+    /** Returns the call that fetches a server's health report. The call also succeeds if the server is unhealthy. */
     public static ApiCall<Health> call() {
         return AdminCalls.report("/health")
                 .map(fields -> new Health(

@@ -9,9 +9,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of a listing. Only one page is kept in memory.
+ * A cursor over the entries of a paginated server response. Only one page is kept in memory.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class PagedEntries implements ScanCursor {
     private final Pages pages;
@@ -20,14 +20,14 @@ public final class PagedEntries implements ScanCursor {
     private boolean begun;
     private @Nullable String cursor;
 
-    /** Fetches pages. */
+    /** Fetches pages of entries from the server. */
     @FunctionalInterface
     public interface Pages {
-        /** The page of a cursor, or with null the first one. */
+        /** Fetches the page that a pagination cursor identifies, or the first page if the cursor is null. */
         PagedQuery.Page fetch(@Nullable String cursor) throws IOException;
     }
 
-    /** Entries that begin before the first page. */
+    /** Creates a cursor that is positioned before the first entry. Nothing is fetched yet. */
     public PagedEntries(Pages pages) {
         this.pages = pages;
     }

@@ -11,11 +11,14 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 
-/** Turns the refusals of a server into the exceptions that the engine itself would throw. */
+/** Turns a server's error responses into the exceptions that the embedded engine would throw. */
 public final class RefusalTranslator {
     private RefusalTranslator() {}
 
-    /** Throws the engine's exception for a failure, or returns the {@link IOException} to throw. */
+    /**
+     * Translates a failed call. If the engine's equivalent exception is unchecked, this method throws it. Otherwise it
+     * returns the {@link IOException} for the caller to throw.
+     */
     public static IOException of(CallException failure) {
         ApiProblem problem = failure.problem();
         if (problem == null || !problem.ours() || problem.status() >= 500) {
@@ -27,7 +30,7 @@ public final class RefusalTranslator {
                     .inDoubt(true);
         }
         if (problem.code() == ErrorCode.DUPLICATE_KEY) {
-            // For a single put the server does not say which operation it was.
+            // For a single put, the response does not list the failed operation, whose index can only be 0.
             boolean single = failure.request().path().startsWith("/api/v1/put");
             throw new DuplicateKeyException(single ? List.of(0) : problem.operations(), message);
         }
@@ -52,7 +55,10 @@ public final class RefusalTranslator {
                         + problem.message();
     }
 
-    /** Like {@link #of}, for a write. What it does not find is a key that it should delete. */
+    /**
+     * Translates a failed write. A NOT_FOUND error without a reason means that a key to be deleted is absent. Other
+     * failures are handled by {@link #of}.
+     */
     static IOException ofWrite(CallException failure) {
         if (failure.code() == ErrorCode.NOT_FOUND
                 && Objects.requireNonNull(failure.problem()).reason() == null) {

@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The principals of a database on a server. Changes are made in the name of the token's principal. */
+/** Manages the principals of a database on a server. The server records the caller as the author of each change. */
 record RemoteAccounts(RemoteStore server) implements Accounts {
     @Override
     public List<Principal> principals() throws IOException {
@@ -27,7 +27,10 @@ record RemoteAccounts(RemoteStore server) implements Accounts {
         return server.execute(AccountCalls.tokens());
     }
 
-    /** Adds the grants one by one. If this is interrupted, the principal has too few rights, but never too many. */
+    /**
+     * Adds a principal, with one request per role. After an interruption, the principal may have too few permissions,
+     * but never too many.
+     */
     @Override
     public Principal add(String name, List<Grant> grants) throws IOException {
         Principal added = server.execute(AccountCalls.add(name, grants.isEmpty() ? null : grants.get(0)));

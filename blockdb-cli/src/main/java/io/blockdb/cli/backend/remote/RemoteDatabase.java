@@ -73,17 +73,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A database on a server.
+ * A database on a server, accessed through the HTTP API.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class RemoteDatabase implements Database, Proofs, Maintenance {
-    /** The failure of {@link #changeKey} if the server is too old to prepare a key. */
+    /** Thrown by {@link #changeKey} if the server's release is too old to prepare a signing key. */
     public static final class CannotPrepareException extends IOException {
         private static final long serialVersionUID = 1L;
 
-        private CannotPrepareException(String server, Throwable refusal) {
-            super(server + " runs a release that cannot prepare a key: upgrade it first", refusal);
+        private CannotPrepareException(String server, Throwable rejection) {
+            super(server + " runs a release that cannot prepare a key: upgrade it first", rejection);
         }
     }
 
@@ -94,7 +94,7 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
     private @Nullable String author;
     private @Nullable Boolean sharded;
 
-    /** Creates the database of some servers. Nothing is sent yet. */
+    /** Creates a client for the transport's servers. Nothing is sent yet. */
     public RemoteDatabase(SocketTransport transport) {
         this(transport, new ApiConnection(transport.servers(), transport), ProofCalls.USUAL);
     }
@@ -107,50 +107,63 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
     }
 
     /**
-     * One ledger of the same server, for its keys, heights and proofs.
+     * Returns a view of the same server whose public keys, heights and proofs are those of one ledger.
      *
+     * @param ledger the ledger of a shard; null to let the server choose
      * @param cosigned whether all members that hold the ledger should sign receipts and checkpoints
      */
     public RemoteDatabase ledger(@Nullable LedgerId ledger, boolean cosigned) {
         return new RemoteDatabase(transport, connection, new ProofCalls(ledger, cosigned));
     }
 
-    /** The same ledger, whose receipts and bundles carry what is wanted. */
+    /**
+     * Returns a view of the same ledger that requests witness cosignatures or a time stamp with its receipts and
+     * bundles.
+     */
     public RemoteDatabase wanting(Wanted wanted) {
         return new RemoteDatabase(transport, connection, proofs.wanting(wanted));
     }
 
-    /** The newest checkpoint that carries what is wanted. */
+    /** Fetches the newest checkpoint that has the requested witness cosignatures or time stamp. */
     public Checkpoint endorsed(Wanted wanted) throws IOException {
         return execute(proofs.wanting(wanted).checkpoint(0));
     }
 
-    /** Sends a call, and reports a refusal as the engine would. */
+    /**
+     * Sends a call and waits for its result. An error response becomes the exception that the embedded engine would
+     * throw.
+     */
     public <T> T execute(ApiCall<T> call) throws IOException {
         return store.execute(call);
     }
 
-    /** Sends a call, and leaves its failure as it is. */
+    /**
+     * Sends a call and waits for its result. Unlike {@link #execute}, it throws a failure as an untranslated
+     * {@link CallException}.
+     */
     public <T> T send(ApiCall<T> call) throws IOException {
         return Task.await(store.newOperation().send(call));
     }
 
-    /** A transaction that the caller has begun. */
+    /** Wraps a transaction that the caller has already begun on the server. */
     public Tx transaction(TxCalls calls) {
         return new RemoteTx(store, calls);
     }
 
-    /** The newest writes that were sent through this object. */
+    /**
+     * Returns, for each ledger, the newest acknowledged write and the newest cross-shard write that were sent through
+     * this object.
+     */
     public Collection<WriteResult> ownWrites() {
         return store.ownWrites();
     }
 
-    /** The host and port of the server, for messages. */
+    /** Returns the host and port of the server currently in use, for messages. */
     public String hostAndPort() {
         return ApiConnection.hostAndPort(connection.server());
     }
 
-    /** The address of the first server. What is remembered about the ledger is stored under it. */
+    /** Returns the URL of the first configured server. Local state about the ledger is stored under that URL. */
     public String address() {
         return transport.servers().get(0).toString();
     }
@@ -160,12 +173,16 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
         return transport.servers().stream().allMatch(SocketTransport::isSecure);
     }
 
-    /** The fields of a report such as {@code /cluster/status}, whether the server is healthy or not. */
+    /** Fetches the fields of a report such as {@code /cluster/status}, even if the server is unhealthy. */
     public Map<String, Object> fetchReport(String path) throws IOException {
         return execute(AdminCalls.report(path)).asMap();
     }
 
-    /** Watches entries as they are written. The function makes the request that goes on after an event. */
+    /**
+     * Opens a change stream, which delivers entries as they are written.
+     *
+     * @param request builds the request that resumes after a given event id, or starts the stream if the id is null
+     */
     public RemoteWatch watch(Function<@Nullable String, ApiRequest> request, SocketTransport.Sleeper pause) {
         return new RemoteWatch(transport, connection, request, pause);
     }
@@ -215,17 +232,28 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
 
     @Override
     public ErasedValue erase(
-            TableName table, byte[] key, long sequence, String reason, String named, @Nullable Duration patience)
+            TableName table,
+            byte[] key,
+            long sequence,
+            String reason,
+            String requestedAuthor,
+            @Nullable Duration timeout)
             throws IOException {
-        return execute(AdminCalls.erase(table, key, sequence, reason, RemoteStore.onBehalfOf(named), patience)
+        return execute(AdminCalls.erase(table, key, sequence, reason, RemoteStore.onBehalfOf(requestedAuthor), timeout)
                 .map(RemoteDatabase::erased));
     }
 
     @Override
     public ErasedRecord eraseRevisions(
-            TableName table, byte[] key, RevisionScope scope, String reason, String named, @Nullable Duration patience)
+            TableName table,
+            byte[] key,
+            RevisionScope scope,
+            String reason,
+            String requestedAuthor,
+            @Nullable Duration timeout)
             throws IOException {
-        return execute(AdminCalls.eraseRevisions(table, key, scope, reason, RemoteStore.onBehalfOf(named), patience)
+        return execute(AdminCalls.eraseRevisions(
+                                table, key, scope, reason, RemoteStore.onBehalfOf(requestedAuthor), timeout)
                         .map(done -> new ErasedRecord(
                                 done.number("erased"),
                                 done.number("remaining"),
@@ -278,7 +306,10 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
         }
     }
 
-    /** Shards make no difference to a user who may not read, who gets false. */
+    /**
+     * Returns whether the database is sharded. Returns false if the user lacks the permission to read, because shards
+     * make no difference to such a user.
+     */
     @Override
     public boolean spansShards() throws IOException {
         if (sharded == null) {
@@ -291,7 +322,7 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
         return sharded;
     }
 
-    /** The ledgers of all shards. Without shards that is one null. */
+    /** Returns the ledger ids of all shards. For an unsharded database, returns a list with a single null. */
     private List<? extends @Nullable LedgerId> ledgers() throws IOException {
         byte[] key = ShardLayout.KEY.getBytes(StandardCharsets.UTF_8);
         return !spansShards()
@@ -304,11 +335,11 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
 
     @Override
     public List<StoreSnapshot> eachLedger() throws IOException {
-        List<StoreSnapshot> moments = new ArrayList<>();
+        List<StoreSnapshot> snapshots = new ArrayList<>();
         for (LedgerId ledger : ledgers()) {
-            moments.add(ledger(ledger, false).now());
+            snapshots.add(ledger(ledger, false).now());
         }
-        return moments;
+        return snapshots;
     }
 
     @Override
@@ -357,12 +388,14 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
         return receipt;
     }
 
-    /** The receipt of the layout; null without shards. */
+    /** Fetches the receipt of the entry that stores the shard layout. Returns null for an unsharded database. */
     public @Nullable Receipt layout() throws IOException {
         return execute(proofs.layout()).orElse(null);
     }
 
-    /** The bundle of a transaction; null if no ledger has its commit. */
+    /**
+     * Fetches the bundle of receipts for a transaction id. Returns null if no ledger has a commit of that transaction.
+     */
     public @Nullable Bundle bundle(String transaction) throws IOException {
         Bundle bundle =
                 execute(proofs.bundle(transaction).orEmpty(ErrorCode.NOT_FOUND)).orElse(null);
@@ -425,14 +458,14 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
     }
 
     /**
-     * Makes the server write a backup to its directory for backups.
+     * Makes the server write a snapshot backup under its {@code backup_dir}.
      *
-     * @param directory the backup's name in that directory
-     * @throws IllegalArgumentException if it is not a plain name
-     * @throws NotAllowedException if there is something else with that name, or the server writes no backups
+     * @param directory the backup's name within {@code backup_dir}
+     * @throws IllegalArgumentException if {@code directory} is a path rather than a plain name
+     * @throws NotAllowedException if something else already has that name, or the server does not write backups
      */
     @Override
-    public BackupReport backup(Path directory, BackupOptions how, CopyProgress progress) throws IOException {
+    public BackupReport backup(Path directory, BackupOptions options, CopyProgress progress) throws IOException {
         if (directory.isAbsolute() || directory.getNameCount() != 1) {
             throw new IllegalArgumentException(
                     "a server writes backups to its own backup_dir: give a name, not the path " + directory);

@@ -17,14 +17,17 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Reaches the totals and the breaks of a server through the evidence of a question whose answer is empty. */
+/**
+ * Accesses a table's totals and recording gaps on a server. It does so indirectly, by requesting an evidence file for a
+ * diff whose result is empty.
+ */
 public record RemotePeriods(RemoteDatabase server) {
-    /** The smallest key, in base64. No record lies between it and itself. */
+    /** The smallest key, in base64. Used as both bounds, it selects an empty key range. */
     private static final String KEY = "AA==";
 
     /**
-     * Asks all shards to record the present totals of a proved table, as far as the server and the caller's rights
-     * allow.
+     * Makes all shards record the current totals of a proved table in their ledgers, as far as the server and the
+     * caller's permissions allow.
      */
     public void recordTotals(TableName table) throws IOException {
         ReadPoint now = ReadPoint.NOW.cut(server.now().cut());
@@ -32,9 +35,10 @@ public record RemotePeriods(RemoteDatabase server) {
     }
 
     /**
-     * The source and the breaks of a period; null if the server is too old to tell them.
+     * Fetches a table's source, watermark and recording gaps for a period. Returns null if the server's release is too
+     * old to report them.
      *
-     * @param to has a cut. A time alone could make the server add a block
+     * @param to the period's end, which must have block heights. A time alone could make the server add a block
      */
     public @Nullable Recording recording(TableName table, @Nullable ReadPoint from, ReadPoint to) throws IOException {
         byte[] file = evidence(table, from, to, Map.of("from_key", KEY, "to_key", KEY), false);
@@ -48,7 +52,7 @@ public record RemotePeriods(RemoteDatabase server) {
         }
     }
 
-    /** Null if the server runs release 0.4.0 or an older one. */
+    /** Fetches the evidence file for a diff of a table. Returns null if the server runs release 0.4.0 or older. */
     private byte @Nullable [] evidence(
             TableName table, @Nullable ReadPoint from, ReadPoint to, Map<String, String> filters, boolean complete)
             throws IOException {

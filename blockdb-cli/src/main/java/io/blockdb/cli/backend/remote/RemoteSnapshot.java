@@ -44,24 +44,24 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A database on a server at one moment. For the present, the first listing fixes the moment. So a lone get or history
- * takes one request.
+ * A snapshot of a database on a server. A snapshot of the current state is pinned lazily, to the block heights in the
+ * first paginated response or table list. A single get or history therefore takes only one request.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class RemoteSnapshot implements StoreSnapshot {
     private static final int FIRST_PAGE = 100;
 
-    /** Each revision may have a value of 4 MiB. */
+    /** The number of revisions per page of a history. It is small because each revision may have a value of 4 MiB. */
     private static final int HISTORY_PAGE = 50;
 
     private final RemoteStore store;
     private final @Nullable LedgerId ledger;
 
-    /** Null until the moment is fixed. */
+    /** The block heights to which the snapshot is pinned; null until it is pinned. */
     private @Nullable Cut cut;
 
-    /** What was asked for. A list of changes fixes its time too. */
+    /** The requested point in time. The first diff also pins its timestamp. */
     private ReadPoint point;
 
     private RemoteSnapshot(RemoteStore store, @Nullable LedgerId ledger, ReadPoint point) {
@@ -74,14 +74,14 @@ final class RemoteSnapshot implements StoreSnapshot {
     static RemoteSnapshot of(RemoteStore store, @Nullable LedgerId ledger, ReadPoint at) throws IOException {
         Cut cut = at.cut();
         Long micros = at.micros();
-        RemoteSnapshot moment = new RemoteSnapshot(store, ledger, at);
+        RemoteSnapshot snapshot = new RemoteSnapshot(store, ledger, at);
         if (cut == null && micros != null) {
-            moment.cut = moment.execute(EntryCalls.tables(TimeText.of(micros), false))
+            snapshot.cut = snapshot.execute(EntryCalls.tables(TimeText.of(micros), false))
                     .cut();
         } else if (cut != null && cut.hasShards()) {
-            EntryCalls.Tables unused = moment.listTables(false);
+            EntryCalls.Tables unused = snapshot.listTables(false);
         }
-        return moment;
+        return snapshot;
     }
 
     private <T> T execute(ApiCall<T> call) throws IOException {
@@ -95,14 +95,20 @@ final class RemoteSnapshot implements StoreSnapshot {
         }
     }
 
-    /** Only its message tells an absent key from an absent moment. */
+    /**
+     * Returns whether a call failed because the key is absent. If the request names a point in time, only the message
+     * distinguishes that from a snapshot that does not exist.
+     */
     private boolean isAbsentKey(CallException failure) {
         return failure.code() == ErrorCode.NOT_FOUND
                 && (ServerTexts.saysKeyIsAbsent(failure)
                         || !failure.request().path().matches(".*([?&]at=|/(diff|activity)\\?).*"));
     }
 
-    /** The moment of a table. System tables are those of the first ledger. */
+    /**
+     * Returns the value of the request parameter {@code at} for reading a table, or null if the snapshot is not pinned
+     * yet. System tables are read from shard 0.
+     */
     private @Nullable Object at(TableName table) {
         Cut heights = cutOf(table);
         return heights != null && point.sinceExpired() ? point.dated(heights, point.micros()) : heights;
@@ -112,13 +118,13 @@ final class RemoteSnapshot implements StoreSnapshot {
         return cut != null && table.isSystem() ? new Cut(List.of(cut.height(0))) : cut;
     }
 
-    private void fix(@Nullable Cut read) {
+    private void pin(@Nullable Cut read) {
         cut = cut == null ? read : cut;
     }
 
     private EntryCalls.Tables listTables(boolean sizes) throws IOException {
         EntryCalls.Tables tables = execute(EntryCalls.tables(cut, sizes));
-        fix(tables.cut());
+        pin(tables.cut());
         return tables;
     }
 
@@ -170,14 +176,17 @@ final class RemoteSnapshot implements StoreSnapshot {
         return KeyRange.between(first, Arrays.copyOf(last, last.length + 1));
     }
 
-    /** Lists the keys from the first to the last. After many other keys, it begins a new listing at the next one. */
+    /**
+     * Reads a sorted list of keys by scanning from the first key to the last. After 100 consecutive unrequested keys,
+     * it starts a new scan at the next requested key.
+     */
     @Override
     public void getAll(TableName table, List<byte[]> keys, ObjIntConsumer<@Nullable Revision> found)
             throws IOException {
         for (int done = 0; done < keys.size(); ) {
             ScanCursor entries =
                     scan(StoreScan.of(table, through(keys.get(done), keys.get(keys.size() - 1)), EntryDetail.VALUE));
-            for (int others = 0; done < keys.size() && others < FIRST_PAGE; others++) {
+            for (int unrequestedKeys = 0; done < keys.size() && unrequestedKeys < FIRST_PAGE; unrequestedKeys++) {
                 Revision listed = entries.next() ? entries.entry().revision() : null;
                 while (done < keys.size()) {
                     int order = listed == null ? -1 : Arrays.compareUnsigned(keys.get(done), listed.key());
@@ -185,13 +194,16 @@ final class RemoteSnapshot implements StoreSnapshot {
                         break;
                     }
                     found.accept(order == 0 ? listed : null, done++);
-                    others = 0;
+                    unrequestedKeys = 0;
                 }
             }
         }
     }
 
-    /** Asks for a page of a length, or for one of the usual length if the server refuses so long a page. */
+    /**
+     * Fetches a page of the given length, and pins the snapshot. If the server rejects that length, retries with the
+     * server's default length.
+     */
     private PagedQuery.Page page(Function<@Nullable Integer, ApiCall<PagedQuery.Page>> call, int length)
             throws IOException {
         PagedQuery.Page page;
@@ -200,7 +212,7 @@ final class RemoteSnapshot implements StoreSnapshot {
         } catch (IllegalArgumentException e) {
             page = execute(call.apply(null));
         }
-        fix(page.cut());
+        pin(page.cut());
         return page;
     }
 
@@ -213,24 +225,27 @@ final class RemoteSnapshot implements StoreSnapshot {
     }
 
     @Override
-    public long count(TableName table, KeyRange range, Runnable goingOn) throws IOException {
+    public long count(TableName table, KeyRange range, Runnable cancellationCheck) throws IOException {
         long count = 0;
         String cursor = null;
         do {
-            goingOn.run();
+            cancellationCheck.run();
             PagedQuery.Page part =
                     execute(PagedQuery.scan(table, range, false, false).count(at(table), cursor));
-            fix(part.cut());
+            pin(part.cut());
             count += part.count();
             cursor = part.cursor();
         } while (cursor != null);
         return count;
     }
 
-    /** A position is the number of entries or groups to leave out, a space, and the cursor of their page. */
+    /**
+     * Fetches one page of search results. A result's resume position is a string: the number of entries or groups to
+     * skip, a space, and the server's cursor for their page.
+     */
     @Override
-    public SearchResultPage find(Query query, EntryDetail detail, Runnable goingOn) throws IOException {
-        goingOn.run();
+    public SearchResultPage find(Query query, EntryDetail detail, Runnable cancellationCheck) throws IOException {
+        cancellationCheck.run();
         PagedQuery listing = PagedQuery.find(query);
         if (query.isCounting() && !query.isGrouped()) {
             return matches(execute(listing.count(at(query.table()), null)), List.of(), List.of());
@@ -274,13 +289,16 @@ final class RemoteSnapshot implements StoreSnapshot {
         return (seen + " " + cursor).getBytes(StandardCharsets.UTF_8);
     }
 
-    /** A server lists a history from its beginning, and as it is now. */
+    /**
+     * Returns a key's revisions in this snapshot. A server always lists the current history from its beginning, so
+     * revisions before {@code from} and after the snapshot are filtered out here.
+     */
     @Override
     public History history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException {
-        Cut fixed = cut;
-        boolean spread = fixed != null && fixed.hasShards() && !table.isSystem();
-        long lastSequence = spread ? sequenceOf(table, key) : Long.MAX_VALUE;
-        long lastHeight = fixed == null || spread ? Long.MAX_VALUE : fixed.height(0);
+        Cut pinned = cut;
+        boolean sharded = pinned != null && pinned.hasShards() && !table.isSystem();
+        long lastSequence = sharded ? sequenceOf(table, key) : Long.MAX_VALUE;
+        long lastHeight = pinned == null || sharded ? Long.MAX_VALUE : pinned.height(0);
         ScanCursor all =
                 new PagedEntries(cursor -> page(limit -> EntryCalls.history(table, key, cursor, limit), HISTORY_PAGE));
         List<Entry> revisions = new ArrayList<>();
@@ -307,15 +325,18 @@ final class RemoteSnapshot implements StoreSnapshot {
     }
 
     /**
-     * The sequence of a key at the cut, or -1 if it is absent there. Heights do not tell: a transaction that is inside
-     * the cut may write the key in a later block.
+     * Returns the sequence of a key's entry in this snapshot, or -1 if the key is absent. With shards, block heights
+     * cannot determine this, because a transaction that belongs to the snapshot may write the key in a later block.
      */
     private long sequenceOf(TableName table, byte[] key) throws IOException {
         ScanCursor found = scan(new StoreScan(table, only(key), EntryDetail.KEY, false, true, 1));
         return found.next() ? found.sequence() : -1;
     }
 
-    /** The server decides which names the caller may know. */
+    /**
+     * Fetches one page of a diff. {@code named} is ignored, because the server decides which authors' names the caller
+     * may see.
+     */
     @Override
     public DiffResult diff(@Nullable ReadPoint from, DiffQuery query, Predicate<String> named) throws IOException {
         Cut heights = cutOf(query.table());
@@ -329,7 +350,7 @@ final class RemoteSnapshot implements StoreSnapshot {
         } catch (IllegalArgumentException e) {
             result = execute(DiffCalls.page(from, end, query, true));
         }
-        fix(result.to().cut());
+        pin(result.to().cut());
         point = result.to().in(point);
         return result;
     }

@@ -43,29 +43,39 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A database behind a server. It reports refusals with the engine's own exceptions. The server decides who the author
- * of a write is, and what a transaction is called.
+ * The {@link Store} of a database on a server. Error responses become the engine's own exceptions. The server
+ * determines the principal of each write, and the id of each transaction.
  *
- * <p>Threading: any thread. Reads wait for the server in the thread that calls them.
+ * <p>Threading: thread-safe. Reads block the calling thread until the server responds.
  */
 public final class RemoteStore implements Store {
-    /** A listing needs all shards, so it must not hold up a write to an available one for long. */
+    /**
+     * The timeout for listing the tables before a write. It is short because the listing needs all shards, and must not
+     * delay a write to an available shard for long.
+     */
     private static final Duration LISTING_TIMEOUT = Duration.ofSeconds(5);
 
     private final ApiConnection connection;
     private final @Nullable LedgerId ledger;
     private final IdempotentWriter writer = new IdempotentWriter();
 
-    /** For each ledger, the newest write that was answered, and the newest one that spans shards. */
-    private final Map<String, WriteResult> written = new ConcurrentHashMap<>();
+    /** The newest acknowledged writes: for each ledger, one ordinary write and one cross-shard write. */
+    private final Map<String, WriteResult> newestWrites = new ConcurrentHashMap<>();
 
-    /** @param ledger the only ledger to read, or null for the whole database */
+    /**
+     * Creates a store on a connection.
+     *
+     * @param ledger the only ledger to read, or null for the whole database
+     */
     public RemoteStore(ApiConnection connection, @Nullable LedgerId ledger) {
         this.connection = connection;
         this.ledger = ledger;
     }
 
-    /** Sends a call, and waits for its result. */
+    /**
+     * Sends a call and waits for its result. An error response becomes the exception that the embedded engine would
+     * throw.
+     */
     public <T> T execute(ApiCall<T> call) throws IOException {
         try {
             return Task.await(newOperation().send(call));
@@ -74,7 +84,10 @@ public final class RemoteStore implements Store {
         }
     }
 
-    /** The writer needs the same listing for the policies. Sharing it saves a put to an existing table a request. */
+    /**
+     * Lists the tables before a write, or returns null if that fails. It also passes the table policies to the
+     * idempotent writer, which would otherwise need its own request for a put to an existing table.
+     */
     @Nullable
     TableListing tablesBeforeWrite() {
         EntryCalls.Tables listed;
@@ -102,15 +115,17 @@ public final class RemoteStore implements Store {
         return new CancellableOperation(connection);
     }
 
-    /** A write that fails as one of the engine does. */
+    /** Returns a future for a write that fails with the engine's own exception if the server rejects the write. */
     static <T> CompletableFuture<T> refusing(CompletableFuture<T> write) {
         return write.exceptionallyCompose(failure -> CompletableFuture.failedFuture(
-                Task.cause(failure) instanceof CallException refusal ? RefusalTranslator.ofWrite(refusal) : failure));
+                Task.cause(failure) instanceof CallException rejection
+                        ? RefusalTranslator.ofWrite(rejection)
+                        : failure));
     }
 
-    /** A condition must be on a key that the batch writes. */
+    /** Writes a batch atomically. Each condition must be on a key that the batch writes. */
     @Override
-    public CompletableFuture<WriteResult> write(WriteBatch batch, Executor answers) {
+    public CompletableFuture<WriteResult> write(WriteBatch batch, Executor callbackExecutor) {
         return Task.start(() -> {
             List<Write> writes = writes(batch);
             byte[] id = batch.requestId();
@@ -120,12 +135,12 @@ public final class RemoteStore implements Store {
                             IdempotentWriter.call(writes, onBehalfOf(batch.author()), false),
                             writes,
                             key))
-                    .thenApplyAsync(this::wrote, answers);
+                    .thenApplyAsync(this::wrote, callbackExecutor);
         });
     }
 
     WriteResult wrote(WriteResult result) {
-        written.merge(
+        newestWrites.merge(
                 result.ledger() + (result.transaction() != null),
                 result,
                 (known, next) -> known.commit().height() > next.commit().height() ? known : next);
@@ -133,15 +148,20 @@ public final class RemoteStore implements Store {
     }
 
     Collection<WriteResult> ownWrites() {
-        return written.values();
+        return newestWrites.values();
     }
 
-    /** What a server takes of an author. */
+    /** Returns an author's end user and reference, without the principal, which the server determines itself. */
     static Author onBehalfOf(String author) {
         return Author.parse(author).through("");
     }
 
-    /** The operations of a batch with their conditions, as they are sent. */
+    /**
+     * Converts a batch to the writes that are sent to the server, each with the condition on its key.
+     *
+     * @throws IllegalArgumentException if the batch is empty, a key has several conditions, or a condition is on a key
+     *     that is not written
+     */
     public static List<Write> writes(WriteBatch batch) {
         Map<List<Object>, Long> expected = new HashMap<>();
         for (Condition condition : batch.conditions()) {
@@ -170,7 +190,10 @@ public final class RemoteStore implements Store {
         return writes;
     }
 
-    /** Every read is linearizable. The first read finds out whether there is a block of a height. */
+    /**
+     * Opens a snapshot, whose reads are always linearizable. A block height that does not exist is detected only by the
+     * snapshot's first read.
+     */
     @Override
     public CompletableFuture<StoreSnapshot> read(ReadPoint at) {
         try {

@@ -23,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** A transaction of a server. */
+/** A transaction on a server. Each operation is an HTTP request. */
 record RemoteTx(RemoteStore store, TxCalls calls) implements Tx {
     @Override
     public @Nullable Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException {
@@ -36,14 +36,16 @@ record RemoteTx(RemoteStore store, TxCalls calls) implements Tx {
             if (detail != EntryDetail.AUTHOR) {
                 throw e;
             }
-            return get(table, key, EntryDetail.PLACE); // An older server refuses the question for the author.
+            return get(table, key, EntryDetail.PLACE); // Older servers reject a request for the author.
         }
     }
 
     /**
-     * The entry of a key whose value was erased. A server refuses to get it, but lists it.
+     * Returns the entry of a key whose value was erased. A server rejects a get of such a key, but includes its entry
+     * in a scan.
      *
-     * @throws ErasedException if that fails too
+     * @param listing opens a scan of that one key
+     * @throws ErasedException if the scan fails or does not return the erased entry
      */
     static Entry erased(ErasedException erased, Task<ScanCursor> listing) {
         try (ScanCursor entries = listing.run()) {
@@ -77,20 +79,27 @@ record RemoteTx(RemoteStore store, TxCalls calls) implements Tx {
     }
 
     @Override
-    public CompletableFuture<Void> lock(TableName table, byte[] key, Executor threads) {
+    public CompletableFuture<Void> lock(TableName table, byte[] key, Executor executor) {
         ApiCall<?> lock = calls.get(table, key, EntryDetail.VALUE, true).orEmpty(ErrorCode.NOT_FOUND, ErrorCode.ERASED);
-        return RemoteStore.refusing(store.newOperation().send(lock)).thenAcceptAsync(locked -> {}, threads);
+        return RemoteStore.refusing(store.newOperation().send(lock)).thenAcceptAsync(locked -> {}, executor);
     }
 
-    /** The server checks the rights itself. The commit is that of the entry which records the outcome. */
+    /**
+     * Commits the transaction. {@code permissionChecks} is ignored, because the server checks permissions itself. The
+     * result's commit is that of the entry that records the transaction's outcome.
+     */
     @Override
-    public CompletableFuture<@Nullable WriteResult> commit(List<Condition.Unchanged> rights, Executor answers) {
+    public CompletableFuture<@Nullable WriteResult> commit(
+            List<Condition.Unchanged> permissionChecks, Executor callbackExecutor) {
         return RemoteStore.refusing(calls.commit(store.newOperation(), written -> written))
                 .<@Nullable WriteResult>thenApplyAsync(
-                        written -> written.map(store::wrote).orElse(null), answers);
+                        written -> written.map(store::wrote).orElse(null), callbackExecutor);
     }
 
-    /** The server aborts a transaction by itself if this does not reach it. */
+    /**
+     * Rolls back the transaction. If the request does not reach the server, the server aborts the transaction when it
+     * times out.
+     */
     @Override
     public void rollback() {
         try {

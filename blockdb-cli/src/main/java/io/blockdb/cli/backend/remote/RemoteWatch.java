@@ -22,27 +22,29 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of a server as they are written. A lost connection is restored, and the entries continue without a gap or
- * a duplicate. Only the first connection must succeed.
+ * A change stream from a server, which delivers entries as they are written. After a lost connection it reconnects, and
+ * resumes without a gap or a duplicate. Only the first connection attempt must succeed.
  *
- * <p>A separate thread reads, so that the caller can stop waiting. Threading: one thread at a time.
+ * <p>Threading: not thread-safe. A background thread reads the socket, so that the caller can stop waiting.
  */
 public final class RemoteWatch implements LedgerServer.Watch {
-    /** A server sends a heartbeat regularly. After this time without one, the connection is considered lost. */
+    /**
+     * The read timeout, after which the connection is considered lost. A server sends heartbeats more often than this.
+     */
     private static final int SILENCE_MILLIS = 60_000;
 
-    private static final long LOOK_MILLIS = 50;
-    private static final int AHEAD = 64;
+    private static final long POLL_MILLIS = 50;
+    private static final int QUEUE_CAPACITY = 64;
     private static final int EVENT_LENGTH_MAX = 64 << 20;
 
     private final SocketTransport transport;
     private final ApiConnection connection;
     private final Function<@Nullable String, ApiRequest> request;
     private final SocketTransport.Sleeper pause;
-    private final GrowingPause pauses = new GrowingPause();
+    private final GrowingPause backoff = new GrowingPause();
     private @Nullable Stream stream;
     private @Nullable String lastId;
-    private boolean reached;
+    private boolean everConnected;
 
     RemoteWatch(
             SocketTransport transport,
@@ -55,10 +57,10 @@ public final class RemoteWatch implements LedgerServer.Watch {
         this.pause = pause;
     }
 
-    /** One connection, and the thread that reads it. */
+    /** One connection to the server, and the thread that reads its events into a bounded queue. */
     private static final class Stream implements Runnable {
         private final HttpSocket socket;
-        private final ArrayBlockingQueue<Object> came = new ArrayBlockingQueue<>(AHEAD);
+        private final ArrayBlockingQueue<Object> events = new ArrayBlockingQueue<>(QUEUE_CAPACITY);
         private final Thread thread = new Thread(this, "watch");
 
         Stream(HttpSocket socket) {
@@ -80,17 +82,17 @@ public final class RemoteWatch implements LedgerServer.Watch {
 
         private void deliver(Object eventOrFailure) {
             try {
-                came.put(eventOrFailure);
+                events.put(eventOrFailure);
             } catch (InterruptedException e) {
-                Thread.currentThread().interrupt(); // The stream was closed, so the next read fails.
+                Thread.currentThread().interrupt(); // Only close() interrupts, so the next read fails.
             }
         }
 
-        /** Returns the next event or failure, or null if nothing arrives for a moment. */
+        /** Returns the next {@link ServerEvent} or {@link IOException}, or null if nothing arrives within 50 ms. */
         @Nullable
         Object poll() throws IOException {
             try {
-                return came.poll(LOOK_MILLIS, TimeUnit.MILLISECONDS);
+                return events.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new IOException("interrupted", e);
@@ -106,36 +108,39 @@ public final class RemoteWatch implements LedgerServer.Watch {
     /**
      * Waits for the next entry.
      *
-     * @param lost gets a message each time the connection was lost and is being restored
-     * @throws IOException if the server was never reached, or refuses
+     * @param onDisconnect receives a message each time the connection is lost and will be restored
+     * @throws IOException if the first connection fails, or the server reports a permanent error
      */
-    public EntryCalls.WatchedEntry next(Consumer<String> lost) throws IOException {
+    public EntryCalls.WatchedEntry next(Consumer<String> onDisconnect) throws IOException {
         for (; ; ) {
-            EntryCalls.WatchedEntry entry = poll(lost);
+            EntryCalls.WatchedEntry entry = poll(onDisconnect);
             if (entry != null) {
                 return entry;
             }
         }
     }
 
-    /** As {@link #next}, but returns null after an event without an entry, or if nothing arrives for a moment. */
+    /**
+     * Waits briefly for the next entry. Returns null after connecting, after an event without an entry, or if nothing
+     * arrives within 50 ms. Errors are handled as in {@link #next}.
+     */
     @Override
-    public EntryCalls.@Nullable WatchedEntry poll(Consumer<String> lost) throws IOException {
+    public EntryCalls.@Nullable WatchedEntry poll(Consumer<String> onDisconnect) throws IOException {
         Stream current = stream;
         if (current == null) {
             connect();
             return null;
         }
-        Object came = current.poll();
+        Object received = current.poll();
         pause.nanos(0);
-        if (came instanceof IOException broken) {
+        if (received instanceof IOException broken) {
             close();
-            lost.accept("the connection to " + ApiConnection.hostAndPort(connection.server()) + " broke ("
+            onDisconnect.accept("the connection to " + ApiConnection.hostAndPort(connection.server()) + " broke ("
                     + broken.getMessage() + "): reconnecting");
-            // A proxy may accept and close connections again and again.
+            // Back off before reconnecting, because a proxy may keep accepting and closing connections.
             pause(null);
         }
-        return came instanceof ServerEvent event ? take(event, lost) : null;
+        return received instanceof ServerEvent event ? take(event, onDisconnect) : null;
     }
 
     @Override
@@ -152,9 +157,9 @@ public final class RemoteWatch implements LedgerServer.Watch {
         URI server = connection.server();
         try {
             stream = new Stream(transport.stream(server, request.apply(lastId), SILENCE_MILLIS));
-            reached = true;
+            everConnected = true;
         } catch (CallException e) {
-            if (!reached
+            if (!everConnected
                     || (e.problem() == null
                             ? e.kind() == CallException.Kind.UNUSABLE
                             : !e.problem().isTransient())) {
@@ -165,14 +170,15 @@ public final class RemoteWatch implements LedgerServer.Watch {
         }
     }
 
-    private void pause(@Nullable Duration asked) throws IOException {
-        Duration next = pauses.next(asked, ThreadLocalRandom.current().nextDouble());
+    private void pause(@Nullable Duration retryAfter) throws IOException {
+        Duration next = backoff.next(retryAfter, ThreadLocalRandom.current().nextDouble());
         pause.nanos(Math.min(
                 TimeUnit.NANOSECONDS.convert(next), TimeUnit.SECONDS.toNanos(SocketTransport.RETRY_AFTER_SECONDS_MAX)));
     }
 
-    private EntryCalls.@Nullable WatchedEntry take(ServerEvent event, Consumer<String> lost) throws IOException {
-        pauses.reset();
+    private EntryCalls.@Nullable WatchedEntry take(ServerEvent event, Consumer<String> onDisconnect)
+            throws IOException {
+        backoff.reset();
         EntryCalls.WatchedEntry entry = null;
         if (event.type().equals("entry")) {
             entry = EntryCalls.watched(event);
@@ -182,7 +188,7 @@ public final class RemoteWatch implements LedgerServer.Watch {
             if (!problem.isTransient()) {
                 throw new IOException(problem.message());
             }
-            lost.accept(problem.message());
+            onDisconnect.accept(problem.message());
             pause(problem.retryAfter());
         }
         if (!event.id().isEmpty()) {

@@ -32,23 +32,27 @@ import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries requests over the client's sockets, because {@code java.net.http} takes half a second to load. It waits in
- * the thread that calls it. It follows no redirect, because a token is for one server, and it uses no proxy.
+ * Sends HTTP requests with BlockDB's own socket client, because {@code java.net.http} takes half a second to load. Each
+ * request blocks the calling thread. Redirects are not followed, because a token is meant for one server, and no proxy
+ * is used.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class SocketTransport implements Transport {
     private static final int TIMEOUT_MILLIS = 30_000;
     private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
 
-    /** BlockDB's answers are never longer: a page of a listing has about 8 MB at most. */
-    private static final int ANSWER_LENGTH_MAX = 256 << 20;
+    /**
+     * The maximum size of a response, in bytes. BlockDB's responses stay below it: a page of entries has about 8 MB at
+     * most.
+     */
+    private static final int RESPONSE_BYTES_MAX = 256 << 20;
 
     private static final int ATTEMPTS = 5;
     private static final long FIRST_PAUSE_MILLIS = 100;
     static final long RETRY_AFTER_SECONDS_MAX = 10;
 
-    /** Waits between two attempts. */
+    /** Sleeps between retries, in a way that the user can cancel. */
     public interface Sleeper {
         /** Waits for a number of nanoseconds. Throws if the user has cancelled the command. */
         void nanos(long nanos);
@@ -60,13 +64,15 @@ public final class SocketTransport implements Transport {
     private final SocketPool sockets;
     private final Sleeper pause;
 
-    /** Whether a server has answered before. Then it is worth waiting until it comes back. */
-    private volatile boolean reached;
+    /**
+     * Whether any server has responded yet. If so, a failed connection is retried, because the server may come back.
+     */
+    private volatile boolean everResponded;
 
     /**
-     * Prepares requests. Nothing is sent yet.
+     * Creates a transport. Nothing is sent yet.
      *
-     * @param timeoutMillis how long to wait for an answer; 0 means 30 seconds, or no limit for slow requests
+     * @param timeoutMillis how long to wait for a response; 0 means 30 seconds, or no limit for long-running requests
      * @param agent the value of the header {@code User-Agent}
      */
     public SocketTransport(
@@ -75,14 +81,15 @@ public final class SocketTransport implements Transport {
         this.credentials = credentials;
         this.timeoutMillis = timeoutMillis;
         this.sockets = new SocketPool(new HttpSocket.Options(
-                credentials.sockets(), Duration.ofMillis(CONNECT_TIMEOUT_MILLIS), ANSWER_LENGTH_MAX, agent));
+                credentials.sockets(), Duration.ofMillis(CONNECT_TIMEOUT_MILLIS), RESPONSE_BYTES_MAX, agent));
         this.pause = pause;
     }
 
     /**
-     * Parses the value of {@code --url}: addresses that are separated by commas.
+     * Parses the value of {@code --url}, a comma-separated list of server URLs.
      *
-     * @throws IllegalArgumentException if one is not the address of a server, or contains anything else
+     * @throws IllegalArgumentException if a URL is not HTTP or HTTPS, or contains credentials, a query string or a
+     *     fragment
      */
     public static List<URI> parse(String urls) {
         List<URI> servers = new ArrayList<>();
@@ -92,7 +99,10 @@ public final class SocketTransport implements Transport {
         return List.copyOf(servers);
     }
 
-    /** A message repeats the address only if it cannot contain a password. */
+    /**
+     * Parses one server URL, and removes trailing slashes. To avoid revealing a password, error messages quote the URL
+     * only if it parses and has no user information.
+     */
     private static URI server(String text) {
         URI uri;
         try {
@@ -144,7 +154,10 @@ public final class SocketTransport implements Transport {
         return new InteractiveRetryPolicy();
     }
 
-    /** A person waits for a command. So it tries each server once, and then waits only if there is a reason to hope. */
+    /**
+     * The retry policy for commands that a person is waiting for. It tries each server once without delay. It then
+     * retries up to four times with exponential backoff, but only if the failure is likely to be transient.
+     */
     private final class InteractiveRetryPolicy implements RetryPolicy {
         private int attempts;
         private long millis = FIRST_PAUSE_MILLIS;
@@ -152,49 +165,49 @@ public final class SocketTransport implements Transport {
         @Override
         public @Nullable Duration pauseAfter(CallException failure) {
             boolean othersLeft = ++attempts < servers.size();
-            if (attempts == ATTEMPTS + servers.size() - 1 || !isHopeful(failure, othersLeft)) {
+            if (attempts == ATTEMPTS + servers.size() - 1 || !isWorthRetrying(failure, othersLeft)) {
                 return null;
             }
-            Duration asked = failure.retryAfter();
-            millis = Math.max(millis, asked == null ? 0 : asked.toMillis());
+            Duration retryAfter = failure.retryAfter();
+            millis = Math.max(millis, retryAfter == null ? 0 : retryAfter.toMillis());
             Duration wait = Duration.ofMillis(othersLeft ? 0 : millis);
             millis *= othersLeft ? 1 : 3;
             return wait;
         }
 
-        private boolean isHopeful(CallException failure, boolean othersLeft) {
+        private boolean isWorthRetrying(CallException failure, boolean othersLeft) {
             ApiProblem problem = failure.problem();
             Throwable cause = failure.getCause();
             if (problem != null && problem.isGatewayFailure() && othersLeft && problem.retryAfter() == null) {
                 return true;
             }
             if (problem != null) {
-                Duration asked = problem.retryAfter();
-                return asked == null
+                Duration retryAfter = problem.retryAfter();
+                return retryAfter == null
                         ? Boolean.TRUE.equals(problem.retrySafe()) || problem.isTransactionBusy()
-                        : asked.toSeconds() <= RETRY_AFTER_SECONDS_MAX;
+                        : retryAfter.toSeconds() <= RETRY_AFTER_SECONDS_MAX;
             }
             if (failure.kind() == CallException.Kind.MALFORMED
                     || (cause instanceof SSLException && failure.kind() != CallException.Kind.NOT_SENT)) {
                 return false;
             }
-            boolean useless = cause instanceof UnknownHostException || cause instanceof SocketTimeoutException;
-            return othersLeft || (!useless && (reached || failure.kind() == CallException.Kind.UNANSWERED));
+            boolean permanent = cause instanceof UnknownHostException || cause instanceof SocketTimeoutException;
+            return othersLeft || (!permanent && (everResponded || failure.kind() == CallException.Kind.UNANSWERED));
         }
     }
 
     @Override
     public CompletableFuture<ApiResponse> exchange(URI server, ApiRequest request, @Nullable String token) {
-        Duration own = request.timeout();
-        int usual = timeoutMillis > 0 ? timeoutMillis : request.isSlow() ? 0 : TIMEOUT_MILLIS;
-        int longest = own == null ? usual : (int) own.toMillis();
+        Duration requestTimeout = request.timeout();
+        int defaultMillis = timeoutMillis > 0 ? timeoutMillis : request.isSlow() ? 0 : TIMEOUT_MILLIS;
+        int readTimeoutMillis = requestTimeout == null ? defaultMillis : (int) requestTimeout.toMillis();
         HttpSocket socket = sockets.take(server);
         try {
-            socket = socket != null ? socket : connect(server, longest);
-            socket.setReadTimeout(longest);
+            socket = socket != null ? socket : connect(server, readTimeoutMillis);
+            socket.setReadTimeout(readTimeoutMillis);
             ApiResponse response = socket.exchange(request, token);
             sockets.keep(server, socket);
-            reached = true;
+            everResponded = true;
             return CompletableFuture.completedFuture(response);
         } catch (IOException e) {
             close(socket);
@@ -203,27 +216,28 @@ public final class SocketTransport implements Transport {
     }
 
     /**
-     * Sends a request whose answer never ends, and waits until the answer begins. The caller closes the result.
+     * Sends a request with a streaming response, and waits until that response begins. The caller closes the returned
+     * socket.
      *
-     * @param silenceMillis how long the server may be silent after that
+     * @param silenceMillis the read timeout once the stream has begun
      */
     HttpSocket stream(URI server, ApiRequest request, int silenceMillis) throws CallException {
         HttpSocket socket = null;
-        ApiResponse refusal;
+        ApiResponse errorResponse;
         try {
             socket = connect(server, timeoutMillis);
             socket.setReadTimeout(timeoutMillis > 0 ? timeoutMillis : TIMEOUT_MILLIS);
-            refusal = socket.beginStream(request, token());
+            errorResponse = socket.beginStream(request, token());
             socket.setReadTimeout(silenceMillis);
         } catch (IOException e) {
             close(socket);
             throw explained(e, server, request);
         }
-        if (refusal == null) {
+        if (errorResponse == null) {
             return socket;
         }
         socket.close();
-        throw new CallException(request, server, ApiProblem.of(refusal));
+        throw new CallException(request, server, ApiProblem.of(errorResponse));
     }
 
     private static void close(@Nullable HttpSocket socket) {
@@ -232,7 +246,9 @@ public final class SocketTransport implements Transport {
         }
     }
 
-    /** Opens a socket. With 0 milliseconds, only the usual limit for connecting applies. */
+    /**
+     * Opens a socket, waiting at most {@code millis}. With 0, only the default connect timeout of 10 seconds applies.
+     */
     private HttpSocket connect(URI server, int millis) throws IOException {
         CompletableFuture<HttpSocket> opening = sockets.open(server);
         try {
@@ -287,7 +303,10 @@ public final class SocketTransport implements Transport {
         return new CallException(kind, request, message, e);
     }
 
-    /** Why a certificate is not valid at this time; null if a failure has another cause. */
+    /**
+     * Describes the certificate error if a failure was caused by an expired or not yet valid certificate. Returns null
+     * for any other cause.
+     */
     private static @Nullable String validityProblem(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof CertificateExpiredException) {
@@ -305,7 +324,7 @@ public final class SocketTransport implements Transport {
         if (servers.size() == 1) {
             return "cannot reach " + at + ": " + why + "; start it with 'blockdb-server', or check --url";
         }
-        String places = servers.stream().map(ApiConnection::hostAndPort).collect(Collectors.joining(", "));
-        return "cannot reach any of the servers at " + places + "; the last one: " + why;
+        String addresses = servers.stream().map(ApiConnection::hostAndPort).collect(Collectors.joining(", "));
+        return "cannot reach any of the servers at " + addresses + "; the last one: " + why;
     }
 }

@@ -14,8 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads the statistics of a server from {@code GET /stats}: groups of fields with the names of the columns of
- * {@code stats}.
+ * Parses a server's response to {@code GET /stats}. The response has groups of fields, named like the columns of the
+ * command {@code stats}.
  */
 final class StatsResponseParser {
     private StatsResponseParser() {}
@@ -33,11 +33,10 @@ final class StatsResponseParser {
                 storage.number("growth_bytes_per_day", 0));
     }
 
-    /** Returns the statistics. */
-    static DatabaseStatistics statistics(ResponseFields answer) throws IOException, MalformedException {
-        ResponseFields config = answer.object("config");
-        ResponseFields storage = answer.object("storage");
-        ResponseFields operations = answer.object("operations");
+    static DatabaseStatistics statistics(ResponseFields response) throws IOException, MalformedException {
+        ResponseFields config = response.object("config");
+        ResponseFields storage = response.object("storage");
+        ResponseFields operations = response.object("operations");
         List<Integer> perLevel = new ArrayList<>();
         for (Long count : storage.items("sstables_per_level", Long.class)) {
             perLevel.add(count.intValue());
@@ -88,11 +87,12 @@ final class StatsResponseParser {
                 storage.items("recovery", String.class),
                 options);
         return new DatabaseStatistics(
-                stats, storage.has("signed_at") ? (Long) storage.number("signed_at") : null, null, shards(answer));
+                stats, storage.has("signed_at") ? (Long) storage.number("signed_at") : null, null, shards(response));
     }
 
-    private static List<DatabaseStatistics.Shard> shards(ResponseFields answer) throws IOException, MalformedException {
-        return answer.objectsIfAny(
+    private static List<DatabaseStatistics.Shard> shards(ResponseFields response)
+            throws IOException, MalformedException {
+        return response.objectsIfAny(
                 "shards",
                 each -> new DatabaseStatistics.Shard(
                         each.number("shard"),

@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Reads the answer to a request for a verification. */
+/** Parses a server's response to a request to verify its ledger or shards. */
 final class VerifyResponseParser {
     private VerifyResponseParser() {}
 

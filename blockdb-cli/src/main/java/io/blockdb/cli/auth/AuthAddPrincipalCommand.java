@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code auth add-principal}: adds a person or a program. */
+/** {@code auth add-principal}: adds a user, a service account or a single sign-on group. */
 @Command(
         name = "add-principal",
         description = "Add a principal: a user, service account or group.",

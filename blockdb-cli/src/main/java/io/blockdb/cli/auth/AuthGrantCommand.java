@@ -13,7 +13,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code auth grant}: gives roles. */
+/** {@code auth grant}: grants roles to a principal. */
 @Command(
         name = "grant",
         description = "Grant roles to a principal.",
@@ -37,14 +37,14 @@ final class AuthGrantCommand extends SentenceCommand {
     public Integer call() throws IOException {
         OutputFormat format = format();
         List<Grant> grants = roles.needed();
-        List<Grant> had = new ArrayList<>();
+        List<Grant> previousGrants = new ArrayList<>();
         Principal changed = database().signing(db -> {
             Accounts accounts = db.accounts();
             Principal before = principal.in(accounts);
-            had.addAll(before.grants());
+            previousGrants.addAll(before.grants());
             return accounts.change(before.id(), grants, List.of());
         });
-        String sentence = had.containsAll(grants)
+        String sentence = previousGrants.containsAll(grants)
                 ? changed.name() + " has " + grants + " already"
                 : "Successfully granted " + grants + " to " + changed.name();
         PrincipalRows.print(out(), format, Text.printable(sentence), changed);

@@ -12,7 +12,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code auth list}: lists principals and what they may do. */
+/** {@code auth list}: lists the principals and their roles. */
 @Command(
         name = "list",
         description = "List the principals and their roles.",

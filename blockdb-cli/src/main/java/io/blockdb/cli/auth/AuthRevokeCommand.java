@@ -14,7 +14,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code auth revoke}: takes roles away. */
+/** {@code auth revoke}: revokes roles from a principal. */
 @Command(
         name = "revoke",
         description = "Revoke roles from a principal.",
@@ -38,31 +38,32 @@ final class AuthRevokeCommand extends SentenceCommand {
     public Integer call() throws IOException {
         OutputFormat format = format();
         List<Grant> grants = roles.needed();
-        List<Grant> had = new ArrayList<>();
+        List<Grant> previousGrants = new ArrayList<>();
         Principal changed = database().signing(db -> {
             Accounts accounts = db.accounts();
             Principal before = principal.in(accounts);
-            had.addAll(before.grants());
+            previousGrants.addAll(before.grants());
             return accounts.change(before.id(), List.of(), grants);
         });
-        had.retainAll(grants);
-        String sentence = had.isEmpty()
+        previousGrants.retainAll(grants);
+        String sentence = previousGrants.isEmpty()
                 ? changed.name() + " does not have " + grants + ": nothing was changed"
-                : "Successfully revoked " + had + " from " + changed.name();
+                : "Successfully revoked " + previousGrants + " from " + changed.name();
         PrincipalRows.print(out(), format, Text.printable(sentence), changed);
-        List<Grant> left = changed.grants().stream()
-                .filter(grant -> grants.stream().anyMatch(revoked -> givesPartOf(grant, revoked)))
+        List<Grant> remaining = changed.grants().stream()
+                .filter(grant -> grants.stream().anyMatch(revoked -> overlaps(grant, revoked)))
                 .toList();
-        if (!left.isEmpty()) {
+        if (!remaining.isEmpty()) {
             messages()
-                    .note(changed.name() + " still has " + left + ", which grants some or all of the same permissions");
+                    .note(changed.name() + " still has " + remaining
+                            + ", which grants some or all of the same permissions");
         }
         return ExitCode.DONE;
     }
 
-    /** Whether a remaining grant still allows a part of what the revoked one allowed. */
-    private static boolean givesPartOf(Grant left, Grant revoked) {
-        return left.role() == Role.ADMIN
-                || left.role() == revoked.role() && (left.table() == null || revoked.table() == null);
+    /** Returns whether a remaining grant still gives some of the permissions of a revoked grant. */
+    private static boolean overlaps(Grant remaining, Grant revoked) {
+        return remaining.role() == Role.ADMIN
+                || remaining.role() == revoked.role() && (remaining.table() == null || revoked.table() == null);
     }
 }

@@ -3,7 +3,7 @@ package io.blockdb.cli.auth;
 import io.blockdb.cli.options.CommandGroup;
 import picocli.CommandLine.Command;
 
-/** {@code auth token}: the commands about API tokens. */
+/** {@code auth token}: groups the subcommands that manage API tokens. */
 @Command(
         name = "token",
         description = "Create, list and revoke API tokens.",

@@ -12,7 +12,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code auth token revoke}: ends an API token. */
+/** {@code auth token revoke}: permanently revokes an API token. */
 @Command(
         name = "revoke",
         description = "Revoke an API token permanently.",

@@ -12,9 +12,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options for roles, for all tables or for one. */
+/** The options {@code --role} and {@code --table}, which specify roles on all tables or on one table. */
 final class GrantOptions {
-    /** Completes the roles. */
+    /** The values that shell completion offers for {@code --role}. */
     static final class Roles extends ArrayList<String> {
         private static final long serialVersionUID = 1L;
 
@@ -39,7 +39,7 @@ final class GrantOptions {
             description = "Restrict the reader or writer role to this table; default: all tables.")
     private @Nullable String table;
 
-    /** The grants; empty if no role is given. */
+    /** Returns one grant for each {@code --role}; empty if no role is given. */
     List<Grant> grants() {
         if (table != null && roles.isEmpty()) {
             throw new UsageException("--table needs --role, because it restricts a role to one table");
@@ -56,7 +56,7 @@ final class GrantOptions {
         return grants;
     }
 
-    /** Like {@link #grants}, but at least one role is required. */
+    /** Returns one grant for each {@code --role}, and throws if no role is given. */
     List<Grant> needed() {
         if (roles.isEmpty()) {
             throw new UsageException("--role is missing: reader, writer, auditor or admin");

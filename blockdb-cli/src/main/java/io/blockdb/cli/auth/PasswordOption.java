@@ -12,7 +12,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Where a password comes from: a file, a terminal that does not show it, or standard input; never an argument. */
+/**
+ * The mixin that reads a password: from a file, from a terminal without echo, or from standard input. A password is
+ * never accepted as an argument.
+ */
 final class PasswordOption {
     private static final int BYTES_MAX = 8192;
 
@@ -22,7 +25,7 @@ final class PasswordOption {
     /**
      * Reads the password. The caller must overwrite the array after use.
      *
-     * @throws UsageException if there is none, or it is not a line of text
+     * @throws UsageException if no password can be read, or the input is not a single line of text
      */
     char[] read(CliSession session) throws IOException {
         if (file != null) {
@@ -39,7 +42,10 @@ final class PasswordOption {
         return line(session.streams().in(), "standard input");
     }
 
-    /** Newer JVMs always have a console. Older ones have none if they do not recognize the terminal. */
+    /**
+     * Prompts twice for the password, without echo. The console needs a null check because older JVMs have none if they
+     * do not recognise the terminal; newer JVMs always have one.
+     */
     @SuppressWarnings("SystemConsoleNull")
     private static char[] ask() {
         Console console = System.console();

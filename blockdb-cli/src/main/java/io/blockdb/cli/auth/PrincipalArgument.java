@@ -9,15 +9,15 @@ import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Parameters;
 
-/** The principal of a command. */
+/** The mixin for the argument NAME, which identifies a principal by its name or id. */
 final class PrincipalArgument {
     @Parameters(index = "0", paramLabel = "NAME", description = "The principal's name or id.")
     private String written;
 
     /**
-     * Finds the principal by its name or id.
+     * Looks up the active principal that the argument names, first by name and then by id.
      *
-     * @throws RefusedException if there is none, if it was removed, or if several have the name
+     * @throws RefusedException if there is no such principal, it was removed, or several have the name
      */
     Principal in(Accounts accounts) throws IOException {
         List<Principal> active =

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Principals as records. */
+/** Formats principals as output rows. */
 final class PrincipalRows {
     static final List<Column> COLUMNS = List.of(
             Column.text("name", "NAME"),
@@ -32,7 +32,7 @@ final class PrincipalRows {
 
     private PrincipalRows() {}
 
-    /** The values of the columns that {@link #SIGN_ON_COLUMNS} adds. */
+    /** Returns an account's cells for the single sign-on columns: subject, claim and group. */
     static List<String> signOn(Account account) {
         Identity identity = account.identity();
         Group group = account.group();
@@ -50,7 +50,7 @@ final class PrincipalRows {
         rows.add(Stream.concat(values, more.stream()).toArray());
     }
 
-    /** Writes the sentence, or in JSON the principal. */
+    /** Prints the given sentence or, in JSON, the principal. */
     static void print(Output out, OutputFormat format, String sentence, Principal principal) throws IOException {
         if (format != OutputFormat.JSON) {
             out.line(sentence);

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code cluster balance}: shows which replicas of shards have to move, or waits until they have. */
+/** {@code cluster balance}: waits until shard rebalancing has finished, or shows the remaining steps. */
 @Command(
         name = "balance",
         description = "Wait for shard rebalancing, or show the remaining steps.",
@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
             "  blockdb-cli --url http://10.0.0.1:8080 cluster balance"
         })
 final class ClusterBalanceCommand extends SentenceCommand {
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final Column MOVES = new Column("moves", "", Column.Kind.OBJECT);
     private static final List<Column> COLUMNS = List.of(
             Column.number("shard", "SHARD"),
@@ -50,14 +50,14 @@ final class ClusterBalanceCommand extends SentenceCommand {
         OutputFormat format = format();
         RemoteDatabase server = RemoteDatabaseProvider.required(root(), "cluster balance");
         List<Map<?, ?>> moves = moves(server);
-        String told = "";
+        String lastProgress = "";
         while (!plan && !moves.isEmpty()) {
             String progress = progress(moves);
-            if (!progress.equals(told)) {
+            if (!progress.equals(lastProgress)) {
                 messages().line(progress);
-                told = progress;
+                lastProgress = progress;
             }
-            session().cancellation().pause(LOOK_NANOS);
+            session().cancellation().pause(POLL_NANOS);
             moves = moves(server);
         }
         print(moves, format);

@@ -15,7 +15,10 @@ import java.nio.file.Path;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code cluster choose}: decides for a stopped server which of two histories goes on. */
+/**
+ * {@code cluster choose}: resolves a split brain on a stopped server, by choosing which of two divergent histories to
+ * keep.
+ */
 @Command(
         name = "choose",
         description = "Resolve a split brain by choosing which history to keep.",

@@ -3,7 +3,7 @@ package io.blockdb.cli.cluster;
 import io.blockdb.cli.options.CommandGroup;
 import picocli.CommandLine.Command;
 
-/** {@code cluster}: the commands about a cluster of servers. */
+/** {@code cluster}: groups the subcommands that inspect and manage a cluster. */
 @Command(
         name = "cluster",
         description = "Inspect and manage a cluster, or run a demo cluster.",

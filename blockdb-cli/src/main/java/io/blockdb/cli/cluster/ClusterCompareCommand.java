@@ -22,7 +22,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code cluster compare}: lists the entries that one history of a ledger has and another lacks. */
+/**
+ * {@code cluster compare}: lists the entries in which two divergent histories of a ledger differ after a split brain.
+ */
 @Command(
         name = "compare",
         description = "List the entries that diverged in a split brain.",
@@ -111,7 +113,12 @@ final class ClusterCompareCommand extends RecordsCommand {
         }
     }
 
-    /** Returns the number of entries. */
+    /**
+     * Prints a ledger's entries after a fork, and returns their number. It also prints the commands that reapply
+     * protections such as erasures and legal holds, in case this history is discarded.
+     *
+     * @param history the label of this side of the fork: "this" or "other"
+     */
     private long list(Rows rows, String history, long shard, BlockDb ledger, LedgerFork fork) throws IOException {
         long count = 0;
         try (LedgerEntries entries = fork.entries(ledger.engine())) {

@@ -30,10 +30,13 @@ final class ClusterDemoCommand extends BaseCommand {
     private static final int RAFT_PORT_DISTANCE = 1000;
     private static final int HEAP_MB = 256;
 
-    /** The heap that each further shard needs beside the memory budget, with room to spare. */
+    /**
+     * The extra heap for each shard after the first, in megabytes. It generously covers what a shard needs outside the
+     * memory budget.
+     */
     private static final int SHARD_MB = 4;
 
-    /** The highest first port that leaves room for all others. */
+    /** The highest value of {@code --port} for which all members' client and Raft ports are valid port numbers. */
     private static final int PORT_MAX = 65_535 - RAFT_PORT_DISTANCE - MEMBERS + 1;
 
     @Option(

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
 
-/** {@code cluster health}: whether every shard has a leader and every replica makes progress. */
+/** {@code cluster health}: reports whether every shard has a leader, and every replica is making progress. */
 @Command(
         name = "health",
         description = "Check the health of all cluster members.",

@@ -25,8 +25,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code cluster recover}: prepares the directory of a stopped member for a new cluster. It only writes the file {@code
- * raft/RECOVER}. The server does the rest when it starts, because only then are all survivors known.
+ * {@code cluster recover}: prepares a stopped member's data directory for recovery, such as after the loss of a quorum.
+ * It only writes the marker file {@code raft/RECOVER}. The server performs the recovery when it starts, because only
+ * then are all surviving members known.
  */
 @Command(
         name = "recover",
@@ -46,7 +47,7 @@ import picocli.CommandLine.Option;
             "  blockdb-cli -d node3_data cluster recover --rejoin"
         })
 final class ClusterRecoverCommand extends BaseCommand {
-    /** Locks a database, and neither creates nor signs it. */
+    /** Options that open and lock an existing database, without creating one or signing a checkpoint. */
     static final Options UNCHANGED = Options.defaults()
             .withCreateIfMissing(false)
             .withCheckpointIntervalMillis(0)
@@ -80,7 +81,7 @@ final class ClusterRecoverCommand extends BaseCommand {
                             + " to recover. Start it with --peers to form a cluster");
         }
 
-        // Holds the lock, so no server runs here meanwhile.
+        // Keep the database open, so that its lock prevents a server from starting on this directory meanwhile.
         try (BlockDb first = BlockDb.open(directory, UNCHANGED)) {
             List<Integer> missing = show(directory, first);
             if (alone && !missing.isEmpty()) {
@@ -103,7 +104,10 @@ final class ClusterRecoverCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    /** Prints where each ledger ends. Returns the shards that are not here. */
+    /**
+     * Prints the newest block of each ledger in the data directory. Returns the indexes of the shards that the
+     * directory lacks.
+     */
     private List<Integer> show(Path directory, BlockDb first) throws IOException {
         ShardLayout layout = first.shard().layout();
         out().line(Text.printable(directory.toString()) + " holds:");

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli --url http://10.0.0.1:8080 cluster remove node4"
         })
 final class ClusterRemoveCommand extends BaseCommand {
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     @Parameters(index = "0", paramLabel = "NODE", description = "The member's name.")
     private String node;
@@ -36,14 +36,14 @@ final class ClusterRemoveCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         RemoteDatabase server = RemoteDatabaseProvider.required(root(), "cluster remove");
-        long told = 0;
-        for (long left; (left = remove(server, told > 0)) > 0; told = left) {
-            if (left != told) {
+        long lastReported = 0;
+        for (long remaining; (remaining = remove(server, lastReported > 0)) > 0; lastReported = remaining) {
+            if (remaining != lastReported) {
                 messages()
-                        .line("Keep " + Text.printable(node) + " running: " + CountFormat.format(left, "shard")
+                        .line("Keep " + Text.printable(node) + " running: " + CountFormat.format(remaining, "shard")
                                 + " must still move");
             }
-            session().cancellation().pause(LOOK_NANOS);
+            session().cancellation().pause(POLL_NANOS);
         }
         out().line(Text.printable(node) + " is no longer a member of the cluster");
         messages()
@@ -54,38 +54,39 @@ final class ClusterRemoveCommand extends BaseCommand {
     }
 
     /**
-     * Asks for the removal, and returns how many shards must still move. A removed server refuses the request but still
-     * reports the status. So the status decides what a refusal means.
+     * Requests the member's removal, and returns how many shards must still move away from it. A server that has itself
+     * been removed rejects the request, but still reports the cluster's status. After an error, the status therefore
+     * determines whether the removal has failed or is in progress.
      *
-     * @param begun whether shards were seen moving before
+     * @param inProgress whether an earlier call found shards that still had to move
      */
-    private long remove(RemoteDatabase server, boolean begun) throws IOException {
+    private long remove(RemoteDatabase server, boolean inProgress) throws IOException {
         try {
             server.execute(AdminCalls.removeMember(node));
             return 0;
         } catch (NotAllowedException e) {
             throw e;
-        } catch (IOException refusal) {
-            Map<?, ?> status = status(server, refusal);
+        } catch (IOException failure) {
+            Map<?, ?> status = status(server, failure);
             ShardTable shards = new ShardTable(status);
             if (!shards.lacksMember(node)) {
-                throw refusal;
+                throw failure;
             }
-            long left = shards.needing(node);
-            if (left == 0 && !begun && !node.equals(status.get("node_id"))) {
+            long remaining = shards.needing(node);
+            if (remaining == 0 && !inProgress && !node.equals(status.get("node_id"))) {
                 server.execute(AdminCalls.removeMember(
                         node)); // Either the last shard has just moved, or there never was such a member.
             }
-            return left;
+            return remaining;
         }
     }
 
-    private static Map<?, ?> status(RemoteDatabase server, IOException refusal) throws IOException {
+    private static Map<?, ?> status(RemoteDatabase server, IOException failure) throws IOException {
         try {
             return server.fetchReport("/cluster/status");
         } catch (IOException e) {
-            refusal.addSuppressed(e);
-            throw refusal;
+            failure.addSuppressed(e);
+            throw failure;
         }
     }
 }

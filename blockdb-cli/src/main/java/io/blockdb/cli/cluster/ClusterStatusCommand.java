@@ -16,7 +16,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
-/** {@code cluster status}: lists the members of the cluster, as the server that is asked knows them. */
+/** {@code cluster status}: lists the cluster's members, as seen by the queried server. */
 @Command(
         name = "status",
         description = "List the cluster members, as seen by the queried server.",
@@ -57,7 +57,7 @@ final class ClusterStatusCommand extends SentenceCommand {
     private static final Column CLOCK = Column.text("clock_offset_ms", "CLOCK");
     private static final Column ERASURES = Column.text("holds_erased_values", "ERASURES");
 
-    /** A clock that differs less is not shown. */
+    /** The smallest clock skew of any member for which the column CLOCK is shown. */
     private static final long OFFSET_SHOWN_MILLIS = 100;
 
     @Override
@@ -93,10 +93,10 @@ final class ClusterStatusCommand extends SentenceCommand {
         return ExitCode.DONE;
     }
 
-    /** The objects of an array in an answer; empty if there is no such array. */
-    static List<Map<?, ?>> objects(Map<?, ?> answer, String name) {
+    /** Returns the JSON objects in a named array of a response; empty if there is no such array. */
+    static List<Map<?, ?>> objects(Map<?, ?> response, String name) {
         List<Map<?, ?>> objects = new ArrayList<>();
-        if (answer.get(name) instanceof List<?> items) {
+        if (response.get(name) instanceof List<?> items) {
             for (Object item : items) {
                 if (item instanceof Map<?, ?> fields) {
                     objects.add(fields);

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** The shards in the answer to {@code /cluster/status}. */
+/** Interprets and prints the list of shards in a response from {@code /cluster/status}. */
 final class ShardTable {
     private static final List<Column> COLUMNS = List.of(
             Column.number("shard", "SHARD"),
@@ -30,12 +30,18 @@ final class ShardTable {
         return ClusterStatusCommand.objects(shard, "replicas");
     }
 
-    /** Whether a server is known to be outside of shard 0, whose members are those of the cluster. */
+    /**
+     * Returns whether the status shows that a server is not a voter of shard 0, whose voters are the cluster's members.
+     * Returns false if the status has no shards, or lists no voters.
+     */
     boolean lacksMember(String node) {
         return !shards.isEmpty() && !mayNeed(shards.get(0), node);
     }
 
-    /** How many shards may still need a server. */
+    /**
+     * Returns how many shards may still depend on a server: those in which it votes, and those whose voters are
+     * unknown.
+     */
     long needing(String node) {
         return shards.stream().filter(shard -> mayNeed(shard, node)).count();
     }
@@ -48,7 +54,7 @@ final class ShardTable {
         return voters.isEmpty() || voters.contains(node);
     }
 
-    /** Prints a row for each shard, and then a line for each replica that takes no requests. */
+    /** Prints a row for each shard, and then a line for each replica that reports a problem. */
     void print(CliSession session) throws IOException {
         if (shards.isEmpty()) {
             return;

@@ -31,10 +31,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes and reads the first section of an export with definitions: one JSON object a line. An admin may edit it, so
- * the reader refuses what it does not know, and what contradicts itself.
+ * Writes and parses the definitions section, with which a file from {@code export --definitions} begins. It has one
+ * JSON object per line. An admin may edit the file, so the parser rejects unknown fields and contradictory definitions.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class DefinitionLines {
     private static final long VERSION = 1;
@@ -49,12 +49,15 @@ public final class DefinitionLines {
     private boolean implicitTables = true;
     private long time;
 
-    /** The fields of the current line that were not read yet. */
+    /** The JSON fields of the current line that have not been consumed yet. */
     private Map<String, @Nullable Object> fields = new LinkedHashMap<>();
 
     DefinitionLines() {}
 
-    /** Writes the section. */
+    /**
+     * Writes the definitions section: a header with the format version and the export time, the checkpoints, and one
+     * line per definition.
+     */
     public static void write(Definitions.Source source, Definitions definitions, OutputStream out) throws IOException {
         out.write(JsonTree.write(json -> {
             json.writeNumberField(DefinitionsInput.FIRST_FIELD, VERSION);
@@ -130,7 +133,7 @@ public final class DefinitionLines {
         }
     }
 
-    /** Reads the first line of the file. */
+    /** Parses the file's header line, which has the format version and the export time. */
     void begin(String line) {
         if (!DefinitionsInput.isFirstLine(line)) {
             throw new UsageException("this file has no definitions: write it with 'export --definitions'");
@@ -146,9 +149,9 @@ public final class DefinitionLines {
     }
 
     /**
-     * Reads a further line.
+     * Parses one line after the header.
      *
-     * @return the table that it defines, or null if it defines something else
+     * @return the table that the line defines, or null if it defines something else
      * @throws UsageException or {@link IllegalArgumentException} if the line is not valid
      */
     Definitions.@Nullable Table add(String line) {
@@ -182,7 +185,10 @@ public final class DefinitionLines {
         return new Definitions.Source(time, checkpoints);
     }
 
-    /** The table of a hold, an index or a record, which an earlier line must have defined. */
+    /**
+     * Returns the definition of a table that a legal hold, an index or a record refers to. Throws if no earlier line
+     * has defined that table.
+     */
     Definitions.Table defined(TableName name) {
         Definitions.Table table = tables.get(name);
         if (table == null) {
@@ -194,7 +200,8 @@ public final class DefinitionLines {
     private Checkpoint checkpoint() {
         try {
             Checkpoint checkpoint = Checkpoint.parse(text("note"));
-            once("the checkpoint of ledger " + checkpoint.origin().ledgerId());
+            requireFirstDefinition(
+                    "the checkpoint of ledger " + checkpoint.origin().ledgerId());
             return checkpoint;
         } catch (MalformedException e) {
             throw new UsageException("note: " + e.getMessage());
@@ -203,7 +210,7 @@ public final class DefinitionLines {
 
     private Definitions.Table table() {
         TableName name = TableNames.parseWritable(text("table"));
-        once("table '" + name + "'");
+        requireFirstDefinition("table '" + name + "'");
         TableInfo info = new TableInfo(name, TablePolicy.parse(text("policy")), flag("erasable"), flag("created"));
         RetentionRule retention =
                 new RetentionRule(RetentionRule.period(text("keep")), RetentionRule.period(text("erase_after")));
@@ -222,7 +229,7 @@ public final class DefinitionLines {
 
     private Operation.PlaceHold hold() {
         String name = text("name");
-        once("hold '" + name + "'");
+        requireFirstDefinition("hold '" + name + "'");
         return new Operation.PlaceHold(
                 name, definedTable(), Encoding.BASE64.decode("prefix_base64", text("prefix_base64")), text("reason"));
     }
@@ -230,7 +237,7 @@ public final class DefinitionLines {
     private Operation.CreateIndex index() {
         Operation.CreateIndex index =
                 new Operation.CreateIndex(definedTable(), text("name"), text("fields"), flag("unique"));
-        once("index '" + index.name() + "' of table '" + index.table() + "'");
+        requireFirstDefinition("index '" + index.name() + "' of table '" + index.table() + "'");
         return index;
     }
 
@@ -249,7 +256,7 @@ public final class DefinitionLines {
         return defined(TableNames.parse(text("table"))).name();
     }
 
-    private void once(String what) {
+    private void requireFirstDefinition(String what) {
         if (!defined.add(what)) {
             throw new UsageException("an earlier line defines " + what + " too");
         }

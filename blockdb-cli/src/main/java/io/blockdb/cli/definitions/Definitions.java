@@ -15,10 +15,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a database has beside its records, and a new one needs to protect them in the same way.
+ * A database's schema and access rules: everything besides the records that a new database needs in order to protect
+ * those records in the same way.
  *
- * @param holds those that stand
- * @param implicitTables whether a table that was not created takes writes
+ * @param holds the active legal holds
+ * @param implicitTables whether tables accept writes without having been created explicitly
  */
 public record Definitions(
         List<Table> tables,
@@ -28,14 +29,20 @@ public record Definitions(
         boolean implicitTables) {
 
     /**
-     * The database that has made an export.
+     * Identifies the database from which an export was made.
      *
-     * @param time its clock, in microseconds since the Unix epoch. No exported record is younger
-     * @param checkpoints for each of its ledgers, one that covers all exported records
+     * @param time that database's clock at the export, in microseconds since the Unix epoch. No exported record is
+     *     newer
+     * @param checkpoints one checkpoint for each ledger, which covers all exported records of that ledger
      */
     public record Source(long time, List<Checkpoint> checkpoints) {}
 
-    /** @param rule what it requires of values; empty for nothing */
+    /**
+     * The definition of one table.
+     *
+     * @param proved whether the table has state proofs
+     * @param rule the constraint on the table's values; empty for none
+     */
     public record Table(TableInfo info, RetentionRule retention, boolean proved, String rule) {
         public TableName name() {
             return info.name();
@@ -51,15 +58,18 @@ public record Definitions(
     }
 
     /**
-     * A grant, and who has it. A principal has another id in each database, so it is known by its account of single
-     * sign-on, its group, or else its name.
+     * A grant, with the principal that holds it. A principal has a different id in each database, so it is identified
+     * by its single sign-on identity, its group, or else its name.
      */
     public record Granted(
             String name,
             @Nullable Identity identity,
             @Nullable Group group,
             Grant grant) {
-        /** What this principal has in common with the same one of another database. */
+        /**
+         * Returns a key that is equal for the same principal in different databases: its issuer and subject, its group,
+         * or else its name.
+         */
         Object principal() {
             return principal(name, identity, group);
         }
@@ -72,7 +82,7 @@ public record Definitions(
             return identity != null ? List.of(identity.issuer(), identity.subject()) : group != null ? group : name;
         }
 
-        /** The principal, for messages. */
+        /** Describes the principal for messages. */
         String who() {
             String account = identity != null
                     ? " (subject %s at %s)".formatted(identity.subject(), identity.issuer())
@@ -84,7 +94,10 @@ public record Definitions(
         }
     }
 
-    /** What there is beside the tables, such as {@code 1 hold, 2 grants}; empty if there is nothing. */
+    /**
+     * Summarises the definitions other than the tables themselves, such as {@code 1 hold, 2 grants}. Returns an empty
+     * string if there are none.
+     */
     public String summary() {
         List<String> parts = new ArrayList<>();
         count(parts, holds.size(), "hold");

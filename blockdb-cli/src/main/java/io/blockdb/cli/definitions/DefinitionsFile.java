@@ -12,12 +12,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What an export with definitions contains. An import reads all of it before it writes anything.
+ * The summary of a validated file from {@code export --definitions}. An import validates the whole file before it
+ * writes anything.
  *
- * @param earlier the records that are erasable although their table is not, or the other way round
- * @param later all other records
- * @param violations for each table, how many of its records fail its rule, because they are older than the rule
- * @param exportedRecords how many records the export has written, as the last line says
+ * @param earlier the section with the records that predate a change of their table's erasability: erasable records of a
+ *     table that is no longer erasable, or vice versa
+ * @param later the section with all other records
+ * @param violations for each table, the number of records that violate its constraint because they predate it
+ * @param exportedRecords the number of records that the export wrote, according to the file's last line
  */
 public record DefinitionsFile(
         Definitions.Source source,
@@ -27,33 +29,36 @@ public record DefinitionsFile(
         Map<TableName, Long> violations,
         long exportedRecords) {
 
-    /** How many records the file has. */
+    /** Returns the number of records that the file actually contains. */
     public long records() {
         return earlier.records() + later.records();
     }
 
     /**
-     * A section of records. Offsets count the bytes of the unpacked file.
+     * One of the file's two sections of records. Offsets are in bytes of the uncompressed file.
      *
-     * @param offset where it begins
-     * @param lines how many lines are before it
-     * @param liveEnd where its last record ends that has not expired; 0 if there is none
-     * @param records how many records it has
+     * @param offset the offset at which the section begins
+     * @param lines the number of lines before the section
+     * @param liveEnd the offset just after the section's last unexpired record; 0 if there is none
+     * @param records the number of records in the section
      * @param tables the tables of these records
      */
     public record Section(long offset, long lines, long liveEnd, long records, Set<TableName> tables) {
-        /** Whether an import that has come to an offset still has to write records of this section. */
+        /**
+         * Returns whether the section has unexpired records that an import has yet to write, given that it has reached
+         * the offset {@code done}.
+         */
         public boolean hasRecordsAfter(long done) {
             return liveEnd > done;
         }
     }
 
     /**
-     * Reads and checks the whole input.
+     * Reads and validates a whole file.
      *
      * @param name the name of the file, for messages
-     * @param now the time, in microseconds since the Unix epoch
-     * @throws UsageException if a line is not valid, or the file is not whole
+     * @param now the current time, in microseconds since the Unix epoch, which determines the expired records
+     * @throws UsageException if a line is not valid, or the file is truncated
      */
     public static DefinitionsFile read(String name, DefinitionsInput input, long now) throws IOException {
         try {

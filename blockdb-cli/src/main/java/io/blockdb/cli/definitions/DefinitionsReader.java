@@ -23,21 +23,22 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the definitions of a database, as far as the user may see them.
+ * Reads a database's definitions for an export, as far as the user's permissions allow.
  *
- * @param snapshot the moment of the tables and holds. Indexes and grants are the present ones
+ * @param snapshot the snapshot from which tables and legal holds are read. Indexes and grants are always the current
+ *     ones
  * @param only the table whose definitions are read; null for the whole database
  */
 public record DefinitionsReader(
         Database db, StoreSnapshot snapshot, @Nullable TableName only) {
 
     /**
-     * Reads them.
+     * Reads the definitions. Legal holds and grants are omitted unless the user may read the system tables.
      *
-     * @param writersAt principals that still exist also get the role writer as they had it then; null for no such
-     *     moment
+     * @param writersAt an earlier snapshot, or null. Principals that still exist are also given the writer roles that
+     *     they had in it
      */
-    public Definitions read(Permissions rights, @Nullable StoreSnapshot writersAt) throws IOException {
+    public Definitions read(Permissions permissions, @Nullable StoreSnapshot writersAt) throws IOException {
         TableRules rules = snapshot.rules();
         List<Definitions.Table> tables = new ArrayList<>();
         for (StoreSnapshot.Table table : snapshot.tables(false)) {
@@ -46,7 +47,7 @@ public record DefinitionsReader(
                 tables.add(new Definitions.Table(table.info(), table.retention(), table.proved(), rules.of(name)));
             }
         }
-        List<Operation.PlaceHold> holds = !rights.audits()
+        List<Operation.PlaceHold> holds = !permissions.audits()
                 ? List.of()
                 : snapshot.holds().stream()
                         .filter(hold -> isWanted(hold.table()))
@@ -58,10 +59,10 @@ public record DefinitionsReader(
                 .filter(index -> names.contains(index.table()))
                 .map(index -> new Operation.CreateIndex(index.table(), index.name(), index.fields(), index.unique()))
                 .toList();
-        // Every database lists the table default. An unused one must not keep an import out of a database that uses its
-        // own.
+        // Every database lists the table "default". Omit it if it is unused, because it would block an import into a
+        // database that uses its own default table.
         if (only == null
-                && rights.admin()
+                && permissions.admin()
                 && holds.stream().noneMatch(hold -> hold.table().equals(TableName.DEFAULT))
                 && indexes.stream().noneMatch(index -> index.table().equals(TableName.DEFAULT))
                 && !hasDefaultKeys(snapshot)) {
@@ -72,14 +73,14 @@ public record DefinitionsReader(
                 tables,
                 holds,
                 indexes,
-                rights.audits() ? grants(writersAt) : List.of(),
+                permissions.audits() ? grants(writersAt) : List.of(),
                 only != null || rules.implicitTables());
     }
 
-    /** Whether somebody has written to the table {@code default}. */
-    static boolean hasDefaultKeys(StoreSnapshot moment) throws IOException {
+    /** Returns whether the table {@code default} has any key in a snapshot. */
+    static boolean hasDefaultKeys(StoreSnapshot snapshot) throws IOException {
         try (ScanCursor keys =
-                moment.scan(new StoreScan(TableName.DEFAULT, KeyRange.all(), EntryDetail.KEY, false, false, 1))) {
+                snapshot.scan(new StoreScan(TableName.DEFAULT, KeyRange.all(), EntryDetail.KEY, false, false, 1))) {
             return keys.next();
         }
     }
@@ -95,9 +96,9 @@ public record DefinitionsReader(
         for (Account account : db.accounts().accounts()) {
             Principal principal = account.principal();
             Set<Grant> grants = new TreeSet<>(principal.grants());
-            SystemEntry then = earlier.get(principal.id());
-            if (then != null && principal.active()) {
-                then.grants().stream()
+            SystemEntry earlierEntry = earlier.get(principal.id());
+            if (earlierEntry != null && principal.active()) {
+                earlierEntry.grants().stream()
                         .filter(grant -> grant.role() == Role.WRITER)
                         .forEach(grants::add);
             }
@@ -110,7 +111,7 @@ public record DefinitionsReader(
         return all;
     }
 
-    /** The names of the principals that have the role writer for one of the tables now. */
+    /** Returns the names of the principals that currently have the role writer on any of the exported tables. */
     public List<String> writers() throws IOException {
         return db.accounts().principals().stream()
                 .filter(principal -> principal.grants().stream()

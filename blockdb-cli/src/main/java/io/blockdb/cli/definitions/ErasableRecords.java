@@ -17,9 +17,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells which records can be erased: those that were written while their table was erasable.
+ * Determines which records can be erased: those that were written while their table was erasable.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class ErasableRecords {
     private final List<StoreSnapshot> ledgers;
@@ -28,17 +28,20 @@ public final class ErasableRecords {
         this.ledgers = db.eachLedger();
     }
 
-    /** A test for the entries of a table. Null if they are all as erasable as the table is now. */
+    /**
+     * Returns a predicate that tests whether an entry of the given table is erasable. Returns null if the table's
+     * current setting applies to all its entries.
+     */
     public @Nullable Predicate<Entry> of(TableInfo table) throws IOException {
         if (!table.declared()) {
             return null;
         }
-        // Each shard has the same changes of a table, but under its own sequence numbers.
+        // Each shard records the same changes to a table's definition, but under its own sequence numbers.
         List<NavigableMap<Long, Boolean>> changes = new ArrayList<>();
         for (StoreSnapshot ledger : ledgers) {
             NavigableMap<Long, Boolean> erasable = new TreeMap<>();
             if (table.policy() == TablePolicy.WRITE_ONCE) {
-                erasable.put(-1L, false); // It may have had entries before it was created.
+                erasable.put(-1L, false); // Entries from before 'table create' are not erasable.
             }
             for (SystemEntry change :
                     SystemEntry.history(ledger, SystemEntry.TABLES, table.name().toString())) {

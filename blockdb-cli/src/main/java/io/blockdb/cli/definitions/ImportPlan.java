@@ -33,38 +33,43 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the definitions of a file with a database. The result is the writes that are missing, and the conflicts that
- * keep the import from making them. Planning writes nothing.
+ * Plans an import with definitions, by comparing a file's definitions with the target database. The result is the
+ * missing writes, and the conflicts that prevent the import. Planning writes nothing.
  *
- * <p>The import first writes a marker, which names the file and the admin. Without the marker, all tables must be new.
- * With it, the import continues: it writes only what the ledger has never had, so it undoes no change that an admin has
- * made since.
+ * <p>An import begins by writing a marker: a released legal hold whose name identifies the file and the admin. If the
+ * marker is absent, all of the file's tables must be new. If it is present, an interrupted import is resumed. Only
+ * definitions that the ledger has never had are then written, so that no later change by an admin is undone.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class ImportPlan {
-    /** The limit of the ledger's rules for holds that stand. */
+    /** The ledger's limit on the number of active legal holds. */
     private static final int HOLDS_MAX = 1000;
 
-    /** The key in {@code _rules} that says whether tables must be created. */
+    /** The key in the system table {@code _rules} that stores whether implicit tables are allowed. */
     private static final String IMPLICIT = "_implicit";
 
-    /** The phases of an import, in their order. Each step belongs to one. */
+    /** The phases of an import, in execution order. Each {@link Step} belongs to one phase. */
     public enum Phase {
-        /** The marker, the checkpoints, and the empty tables. */
+        /** Writes the import's marker, records the source's checkpoints, and creates the empty tables. */
         TABLES,
         HOLDS,
-        /** Rules for values, retention and proofs. */
+        /** Sets the tables' constraints and retention periods, and enables state proofs. */
         PROPERTIES,
-        /** The last phase before the earlier records. A unique index needs an empty table. */
+        /** Creates the secondary indexes. This precedes all records, because a unique index needs an empty table. */
         INDEXES,
-        /** Between the earlier and the later records: their tables become as erasable as they are in the file. */
+        /**
+         * Runs between the file's two sections of records. It switches each table of the first section to the
+         * erasability that the file defines.
+         */
         ALTERS,
-        /** After all records: what would have refused some of them, and then the grants. */
+        /**
+         * Runs after all records. It applies the settings that would have rejected some of them, and then the grants.
+         */
         END
     }
 
-    /** One write, or a few that belong together. */
+    /** One step of an import: a write to the target database, or a few writes that belong together. */
     public interface Step {
         void take(Database db) throws IOException;
     }
@@ -72,37 +77,37 @@ public final class ImportPlan {
     private final DefinitionsFile file;
     private final Definitions definitions;
     private final TargetState target;
-    private final long done;
+    private final long importedOffset;
 
-    /** The sequence of the marker's newest entry; -1 if the import has not begun. */
-    private final long begun;
+    /** The sequence of the newest entry of the import's marker; -1 if the import has not begun. */
+    private final long markerSequence;
 
     private final Map<Phase, List<Step>> steps = new EnumMap<>(Phase.class);
     private final Set<String> conflicts = new LinkedHashSet<>();
     private final Set<String> keptChanges = new LinkedHashSet<>();
 
-    /** The tables of the database that the file does not define. */
-    private final Set<TableName> others;
+    /** The tables of the target database that the file does not define. */
+    private final Set<TableName> otherTables;
 
     /**
      * Plans an import.
      *
-     * @param id 32 hex digits that name the file and the admin
-     * @param done the offset in the file up to which the records are written
+     * @param id 32 hex digits that identify the file and the admin
+     * @param importedOffset the byte offset in the file up to which the records have already been written
      */
-    public ImportPlan(DefinitionsFile file, TargetState target, String id, long done) throws IOException {
+    public ImportPlan(DefinitionsFile file, TargetState target, String id, long importedOffset) throws IOException {
         this.file = file;
         this.definitions = file.definitions();
         this.target = target;
-        this.done = done;
-        this.others = new TreeSet<>(target.tables().keySet());
-        definitions.tables().forEach(table -> others.remove(table.name()));
+        this.importedOffset = importedOffset;
+        this.otherTables = new TreeSet<>(target.tables().keySet());
+        definitions.tables().forEach(table -> otherTables.remove(table.name()));
         String marker = "import-" + id;
         SystemEntry found = target.entries(SystemEntry.HOLDS).get(marker);
-        this.begun = found == null ? -1 : found.sequence();
+        this.markerSequence = found == null ? -1 : found.sequence();
 
         checkClock();
-        planLevel();
+        planFeatureVersion();
         if (found == null || found.isActive()) {
             planRecord(marker, "An import with definitions has begun");
         }
@@ -119,35 +124,38 @@ public final class ImportPlan {
         planGrants();
     }
 
-    /** The steps of a phase that are still to be taken, in their order. */
+    /** Returns the steps of a phase that remain to be run, in order. */
     public List<Step> steps(Phase phase) {
         return steps.getOrDefault(phase, List.of());
     }
 
-    /** Why the import must not write; each is a sentence. */
+    /** Returns one sentence for each conflict that prevents the import; empty if it may proceed. */
     public List<String> conflicts() {
         return List.copyOf(conflicts);
     }
 
-    /** What an admin has changed after the import began, and the import leaves so; each is a sentence. */
+    /**
+     * Returns one sentence for each change that an admin has made since the import began, and that the import leaves in
+     * place.
+     */
     public List<String> keptChanges() {
         return List.copyOf(keptChanges);
     }
 
-    /** Whether an earlier run has begun this import. */
+    /** Returns whether an earlier run has begun this import. */
     public boolean isBegun() {
-        return begun >= 0;
+        return markerSequence >= 0;
     }
 
-    /** Whether nothing is left to write. */
+    /** Returns whether all definitions and all unexpired records have been written. */
     public boolean isComplete() {
         return steps.isEmpty()
-                && !file.earlier().hasRecordsAfter(done)
-                && !file.later().hasRecordsAfter(done);
+                && !file.earlier().hasRecordsAfter(importedOffset)
+                && !file.later().hasRecordsAfter(importedOffset);
     }
 
     private boolean isSinceBegin(SystemEntry entry) {
-        return isBegun() && entry.sequence() > begun;
+        return isBegun() && entry.sequence() > markerSequence;
     }
 
     private void add(Phase phase, Step step) {
@@ -159,7 +167,8 @@ public final class ImportPlan {
     }
 
     /**
-     * Periods count from the import. If the clock is behind, the records look older than they are once it is corrected.
+     * Adds a conflict if the file has retention periods and the target's clock is earlier than the export. The periods
+     * restart at the import, so they would end too early once the clock is corrected.
      */
     private void checkClock() {
         if (target.time() < file.source().time()
@@ -177,11 +186,12 @@ public final class ImportPlan {
     }
 
     /**
-     * A server or member that is too old must refuse the first write, and not a later one. The marker needs the level
-     * of holds, and each release that knows it knows all other definitions except {@code _rules}. So that table gets
-     * its first entry before the marker, with the value that applies anyway.
+     * Raises the ledger's feature version with the first write, so that an outdated server or member rejects the import
+     * before anything else is written. The marker needs the feature version of legal holds, and every release with that
+     * version supports all other definitions except {@code _rules}. If the file needs that table, its first entry is
+     * therefore written before the marker, with the default value.
      */
-    private void planLevel() {
+    private void planFeatureVersion() {
         boolean needsRules = !definitions.implicitTables()
                 || definitions.tables().stream().anyMatch(table -> !table.rule().isEmpty());
         if (needsRules && target.entries(SystemEntry.RULES).isEmpty()) {
@@ -189,7 +199,10 @@ public final class ImportPlan {
         }
     }
 
-    /** Records a text in {@code _holds}. The hold is released at once, so it protects nothing and takes no place. */
+    /**
+     * Plans to store a string in {@code _holds}, as the reason of a legal hold. The hold is released at once, so it
+     * protects nothing and does not count towards the limit on holds.
+     */
     private void planRecord(String name, String text) throws IOException {
         SystemEntry found = target.entries(SystemEntry.HOLDS).get(name);
         if (found == null || !found.isActive()) {
@@ -211,7 +224,8 @@ public final class ImportPlan {
                                 + " an import, repeat it with the same file as the same principal");
                 continue;
             }
-            // A table that was only written to stays so, unless a definition or this database needs it to be created.
+            // An implicit table stays implicit, unless a definition or the target database requires it to be created
+            // explicitly.
             boolean needed = named.contains(table.name()) || table.hasProperties() || (!implicit && existing == null);
             boolean created = table.info().declared()
                     || file.earlier().tables().contains(table.name())
@@ -220,14 +234,20 @@ public final class ImportPlan {
         }
     }
 
-    /** @param created whether the table must be created */
+    /**
+     * Plans the creation and the settings of one table.
+     *
+     * @param existing the table in the target database, or null if there is none
+     * @param created whether the table must be created explicitly
+     */
     private void planTable(Definitions.Table table, @Nullable TableInfo existing, boolean created) throws IOException {
         TableName name = table.name();
         TableInfo wanted = table.info();
-        // The earlier records are written while the table is as it was for them.
+        // Records that predate a change of erasability are imported under the old setting, and the table is altered
+        // afterwards.
         boolean alters = file.earlier().tables().contains(name)
                 && (existing == null
-                        || file.earlier().hasRecordsAfter(done)
+                        || file.earlier().hasRecordsAfter(importedOffset)
                         || target.history(SystemEntry.TABLES, name.toString()).size() == 1);
         boolean erasable = wanted.erasable() != alters;
         if (existing == null) {
@@ -239,7 +259,8 @@ public final class ImportPlan {
                 || (created && !existing.declared())) {
             mustBeAsInFile("the policy or --erasable of table '" + name + "'");
         }
-        // Only an erasable table can have erase_after, so that period comes with the alter.
+        // Only an erasable table can have erase_after, so a table that will be altered gets that period with the
+        // alteration.
         RetentionRule retention =
                 alters ? new RetentionRule(table.retention().keep(), Duration.ZERO) : table.retention();
         planProperties(table, retention);
@@ -263,7 +284,7 @@ public final class ImportPlan {
         boolean setsPeriods = periods == null && !retention.equals(RetentionRule.NONE);
         boolean proves = table.proved() && !target.entries(SystemEntry.STATE).containsKey(name.toString());
         boolean setsRule = rule == null && !table.rule().isEmpty();
-        // A rule binds only later puts. So the records that are older than their rule come before it here too.
+        // A constraint applies only to later puts. If some records violate it, set it after all records are imported.
         if (setsRule && file.violations().containsKey(name)) {
             define(Phase.END, new Operation.SetRule(name, table.rule()));
             setsRule = false;
@@ -284,7 +305,10 @@ public final class ImportPlan {
         return period.isZero() ? null : period;
     }
 
-    /** Whether an entry of {@code _retention} lets a value be erased earlier than a rule does. */
+    /**
+     * Returns whether the periods in an entry of {@code _retention} allow a value to be erased earlier than the given
+     * rule does.
+     */
     private static boolean erasesEarlier(ResponseFields periods, RetentionRule rule) throws IOException {
         long eraseAfter = periods.number("erase_after");
         return periods.number("keep") < rule.keep().toSeconds()
@@ -293,7 +317,10 @@ public final class ImportPlan {
                                 || eraseAfter < rule.eraseAfter().toSeconds()));
     }
 
-    /** For a difference that would decide when the remaining records can be erased. */
+    /**
+     * Adds a conflict for a setting that differs from the file. This is for differences that cannot be kept, such as
+     * those that determine when the remaining records can be erased.
+     */
     private void mustBeAsInFile(String what) {
         conflicts.add(what + " is not as in the file"
                 + (isBegun()
@@ -326,16 +353,17 @@ public final class ImportPlan {
                 conflicts.add("hold '" + hold.name() + "' already exists here for other keys: rename it in the file");
             }
         }
-        int standing = 0;
+        int activeHolds = 0;
         for (SystemEntry hold : holds.values()) {
-            standing += hold.isActive() ? 1 : 0;
+            activeHolds += hold.isActive() ? 1 : 0;
         }
-        // A marker that was interrupted before its release stands now, but not when the holds are placed.
+        // Skip this when resuming: an interrupted run may have left its marker active, but it is released before the
+        // holds are placed.
         int needed = isBegun() ? 0 : Math.max(1, steps(Phase.HOLDS).size());
-        if (standing + needed > HOLDS_MAX) {
+        if (activeHolds + needed > HOLDS_MAX) {
             conflicts.add("%s already exist here, and the import needs %s more, but the limit is %s"
                     .formatted(
-                            CountFormat.format(standing, "hold"),
+                            CountFormat.format(activeHolds, "hold"),
                             CountFormat.format(needed),
                             CountFormat.format(HOLDS_MAX)));
         }
@@ -376,7 +404,7 @@ public final class ImportPlan {
         target.tables().values().stream()
                 .map(StoreSnapshot.Table::info)
                 .filter(table -> !table.declared() && !table.name().equals(TableName.DEFAULT))
-                .filter(table -> others.contains(table.name()))
+                .filter(table -> otherTables.contains(table.name()))
                 .findFirst()
                 .ifPresent(table -> conflicts.add("the file switches implicit tables off, which would stop the writes"
                         + " to table '" + table.name() + "': create that table first"));
@@ -398,12 +426,14 @@ public final class ImportPlan {
                 conflicts.add(granted.who() + " does not exist here: add it with 'auth add-principal', or delete its"
                         + " grants from the file");
             } else if (!principal.grants().contains(granted.grant())) {
-                if (table == null ? !others.isEmpty() : others.contains(table)) {
+                if (table == null ? !otherTables.isEmpty() : otherTables.contains(table)) {
                     conflicts.add("the role %s would give %s access to the existing table '%s': grant it yourself, or"
                                     .formatted(
                                             granted.grant().role(),
                                             granted.who(),
-                                            table == null ? others.iterator().next() : table)
+                                            table == null
+                                                    ? otherTables.iterator().next()
+                                                    : table)
                             + " delete it from the file");
                 }
                 missing.computeIfAbsent(principal, unused -> new TreeSet<>()).add(granted.grant());
@@ -421,7 +451,7 @@ public final class ImportPlan {
                     keep("principal '" + principal.name() + "' has lost a role");
                 }
                 if (!isSinceBegin(entry)) {
-                    break; // That was its state when the import began.
+                    break; // This entry was current when the import began.
                 }
             }
         }

@@ -10,14 +10,15 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * What the user may do. Asking first leaves no refusals in the server's security log.
+ * The current user's permissions. Commands query them in advance, so that they leave no denied requests in the server's
+ * security log.
  *
  * @param admin whether the user may do everything
  * @param audits whether the user may read the system tables
  * @param grants whether the user may grant roles. A server without authentication lets nobody do that
  */
 public record Permissions(boolean admin, boolean audits, boolean grants) {
-    /** The rights of a user who has opened the data directory. */
+    /** Full permissions, as for a user who has opened the data directory. */
     static final Permissions ALL = new Permissions(true, true, true);
 
     public static Permissions of(Database db) throws IOException {
@@ -38,7 +39,7 @@ public record Permissions(boolean admin, boolean audits, boolean grants) {
         return grant.text("role");
     }
 
-    /** Returns these rights if they are those of an admin. */
+    /** Returns these permissions, or throws if the user is not an admin. */
     public Permissions requireAdmin() throws NotAllowedException {
         if (!admin) {
             throw new NotAllowedException("--definitions requires the role admin; nothing was written");

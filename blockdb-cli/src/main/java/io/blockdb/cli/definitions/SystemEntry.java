@@ -21,8 +21,8 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * An entry of a system table, with the fields that docs/internals/LEDGER.md describes. Unlike the lists of a
- * {@link StoreSnapshot}, these also show what was released, deleted or revoked.
+ * An entry of a system table, with the JSON fields that docs/internals/LEDGER.md describes. Unlike the lists that a
+ * {@link StoreSnapshot} offers, such entries also show released holds, deleted indexes and revoked roles.
  */
 record SystemEntry(long sequence, ResponseFields fields) {
     static final TableName TABLES = TableName.of("_tables");
@@ -33,11 +33,13 @@ record SystemEntry(long sequence, ResponseFields fields) {
     static final TableName INDEXES = TableName.of("_indexes");
     static final TableName PRINCIPALS = TableName.of("_principals");
 
-    /** The newest entry of each key with a prefix, sorted by key. With shards, they are those of shard 0. */
-    static Map<String, SystemEntry> newest(StoreSnapshot moment, TableName table, String prefix) throws IOException {
+    /**
+     * Returns the newest entry of each key with a prefix, sorted by key. With shards, the entries come from shard 0.
+     */
+    static Map<String, SystemEntry> newest(StoreSnapshot snapshot, TableName table, String prefix) throws IOException {
         Map<String, SystemEntry> entries = new TreeMap<>();
         KeyRange range = prefix.isEmpty() ? KeyRange.all() : KeyRange.prefix(prefix.getBytes(UTF_8));
-        try (ScanCursor found = moment.scan(StoreScan.of(table, range, EntryDetail.VALUE))) {
+        try (ScanCursor found = snapshot.scan(StoreScan.of(table, range, EntryDetail.VALUE))) {
             while (found.next()) {
                 entries.put(new String(found.key(), UTF_8), of(found.entry()));
             }
@@ -45,10 +47,10 @@ record SystemEntry(long sequence, ResponseFields fields) {
         return entries;
     }
 
-    /** All entries of a key, the newest first. */
-    static List<SystemEntry> history(StoreSnapshot moment, TableName table, String key) throws IOException {
+    /** Returns all entries of a key in a system table, newest first. */
+    static List<SystemEntry> history(StoreSnapshot snapshot, TableName table, String key) throws IOException {
         List<SystemEntry> entries = new ArrayList<>();
-        for (Entry entry : Database.history(moment, table, key.getBytes(UTF_8))) {
+        for (Entry entry : Database.history(snapshot, table, key.getBytes(UTF_8))) {
             entries.add(of(entry));
         }
         return entries;
@@ -59,12 +61,12 @@ record SystemEntry(long sequence, ResponseFields fields) {
         return new SystemEntry(entry.revision().sequence(), ResponseFields.parse(value));
     }
 
-    /** Whether the hold stands, or the index exists. */
+    /** Returns whether this entry describes a legal hold that is not released, or an index that is not deleted. */
     boolean isActive() throws IOException {
         return fields.text("state").equals("active");
     }
 
-    /** The grants in an entry of a principal. */
+    /** Returns the grants listed in this entry, which must be from {@code _principals}. */
     List<Grant> grants() throws IOException {
         List<Grant> grants = new ArrayList<>();
         for (Map<?, ?> grant : fields.items("grants", Map.class)) {

@@ -13,9 +13,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the database of an import has, or has ever had. The number of requests does not depend on the number of tables.
+ * The current and past definitions of the database into which a file is imported. They are loaded in bulk, so the
+ * number of requests does not depend on the number of tables.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class TargetState {
     private static final List<TableName> SYSTEM_TABLES = List.of(
@@ -23,33 +24,33 @@ public final class TargetState {
 
     private final Map<TableName, StoreSnapshot.Table> tables = new TreeMap<>();
     private final Map<TableName, Map<String, SystemEntry>> entries = new HashMap<>();
-    private final @Nullable StoreSnapshot moment;
+    private final @Nullable StoreSnapshot snapshot;
     private final List<Account> accounts;
-    private final Permissions rights;
+    private final Permissions permissions;
     private final boolean sharded;
     private final long time;
 
     /**
-     * The state of a directory that has no database yet.
+     * Creates the state of a directory that has no database yet.
      *
-     * @param time in microseconds since the Unix epoch
+     * @param time the current time, in microseconds since the Unix epoch
      */
     public TargetState(long time) {
-        this.moment = null;
+        this.snapshot = null;
         this.accounts = List.of();
-        this.rights = Permissions.ALL;
+        this.permissions = Permissions.ALL;
         this.sharded = false;
         this.time = time;
     }
 
     /** Reads the state of a database. The user must be an admin. */
     public TargetState(Database db) throws IOException {
-        this.rights = Permissions.of(db).requireAdmin();
+        this.permissions = Permissions.of(db).requireAdmin();
         this.accounts = db.accounts().accounts();
         this.sharded = db.spansShards();
         this.time = db.expiryAfter(Duration.ZERO);
         StoreSnapshot now = db.now();
-        this.moment = now;
+        this.snapshot = now;
         for (StoreSnapshot.Table table : now.tables(false)) {
             TableName name = table.info().name();
             if (!name.equals(TableName.DEFAULT) || table.info().declared() || DefinitionsReader.hasDefaultKeys(now)) {
@@ -61,19 +62,19 @@ public final class TargetState {
         }
     }
 
-    /** The tables that were created or written to. */
+    /** Returns the target's tables that have been created or written to. An unused default table is omitted. */
     Map<TableName, StoreSnapshot.Table> tables() {
         return tables;
     }
 
-    /** The newest entry of each key of a system table that holds definitions. */
+    /** Returns the newest entry of each key in one of the preloaded system tables. */
     Map<String, SystemEntry> entries(TableName table) {
         return entries.getOrDefault(table, Map.of());
     }
 
-    /** All entries of a key of any system table, the newest first. It takes a request. */
+    /** Fetches all entries of a key in any system table, newest first. Each call reads from the database. */
     List<SystemEntry> history(TableName table, String key) throws IOException {
-        return moment == null ? List.of() : SystemEntry.history(moment, table, key);
+        return snapshot == null ? List.of() : SystemEntry.history(snapshot, table, key);
     }
 
     List<Account> accounts() {
@@ -81,14 +82,14 @@ public final class TargetState {
     }
 
     Permissions rights() {
-        return rights;
+        return permissions;
     }
 
     boolean sharded() {
         return sharded;
     }
 
-    /** Its clock, in microseconds since the Unix epoch. */
+    /** Returns the target database's time, in microseconds since the Unix epoch. */
     long time() {
         return time;
     }

@@ -1,6 +1,11 @@
 /**
- * Continuing in a new database: the definitions that an export carries, the plan that writes them, and the record of
- * the previous ledgers. docs/internals/decisions/import.md has the reasons.
+ * Supports {@code --definitions} in export and import, with which a new database continues an old one: it gets the same
+ * tables, legal holds, indexes and grants, and records the old ledgers' checkpoints.
+ *
+ * <p>On export, {@link DefinitionsReader} collects the {@link Definitions}, and {@link DefinitionLines} writes them. On
+ * import, {@link DefinitionsFile} validates the whole file, {@link TargetState} loads what the new database has, and
+ * {@link ImportPlan} compares the two to find the missing writes and any conflicts. {@link PreviousLedgers} later
+ * reminds admins of the old ledgers. docs/internals/decisions/import.md gives the rationale.
  */
 @NullMarked
 package io.blockdb.cli.definitions;

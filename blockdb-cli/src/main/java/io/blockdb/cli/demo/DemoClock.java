@@ -7,9 +7,10 @@ import java.time.LocalDateTime;
 import java.time.ZoneOffset;
 
 /**
- * The invented time of the company's year. It never passes the real time, because no block may come from the future.
+ * A simulated clock that dates the demo's entries across the fictional company's year. It is capped at the real time,
+ * because no block may have a timestamp in the future.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class DemoClock implements InstantSource {
     private final InstantSource real = Clocks.calendar();

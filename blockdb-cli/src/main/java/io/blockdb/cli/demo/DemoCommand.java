@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code demo}: starts a server with invented records, or writes them to a server that runs. */
+/** {@code demo}: starts a local server with sample accounting data, or loads that data into a running server. */
 @Command(
         name = "demo",
         description = "Run a demo server with sample accounting data until Ctrl-C.",
@@ -64,7 +64,7 @@ public final class DemoCommand extends SentenceCommand {
         if (session().shared() != null) {
             throw new UsageException("the demo has a database of its own: leave the session to run it");
         }
-        // Only options count. A variable may name a database that is in real use.
+        // Use only the options, and ignore the environment variables, which may name a production database.
         String url = root().serverSettings().url();
         if (url == null) {
             serve(format, spec().findOption("--data-dir").getValue());
@@ -131,23 +131,30 @@ public final class DemoCommand extends SentenceCommand {
         }
     }
 
-    /** Writes the books to a new directory, each entry at its invented time. Returns the password of all users. */
+    /**
+     * Creates a database in a new directory, and writes the sample data with simulated timestamps. Returns the password
+     * that the demo's users share.
+     */
     private String fill(Path data) throws IOException {
         DemoClock clock = new DemoClock();
         return new OneShotDatabaseProvider(data, root().options().withClock(clock), messages()).loading(db -> {
             Principal admin = db.accounts().add(ADMIN, List.of(Grant.of(Role.ADMIN)));
             DemoUsers users = DemoUsers.create(new Author(db, admin.id()), user -> new Author(db, user.id()));
             new DemoDataWriter(users, clock).write();
-            // The last block has the real time. A server warns of a ledger that ended long ago.
+            // Give the last block the real time, because a server warns if the newest block is very old.
             clock.set(LocalDateTime.MAX);
-            // Only an admin can cause the first totals. Without them, most of the auditor's evidence is only signed.
+            // Record the first totals now, which only an admin can trigger. Without them, most of the auditor's
+            // evidence would be signed but not proved.
             boolean unused = EmbeddedDatabase.engine(db).provedTables().recordTotals(DemoDataWriter.PAYMENTS);
             db.accounts().setPassword(admin.id(), users.password().toCharArray());
             return users.password();
         });
     }
 
-    /** Writes the books to a server, and returns the staff's password; empty if the server has no logins. */
+    /**
+     * Writes the sample data to a running server. Returns the password that the demo's users share, or an empty string
+     * if the server has no authentication.
+     */
     private String fill(Database server, String url, boolean logins) throws IOException {
         DemoDataWriter.checkAbsent(server);
         Author admin = new Author(server, "");

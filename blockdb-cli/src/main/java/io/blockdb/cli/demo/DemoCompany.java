@@ -12,11 +12,14 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The customers and sales of an invented print shop. They are the same in each run. */
+/**
+ * The demo's sample data: the customers, sales and expense claims of a fictional print shop. The data is the same in
+ * every run.
+ */
 final class DemoCompany {
     static final LocalDate FIRST_DAY = LocalDate.of(2026, 1, 2);
 
-    /** The shop closes for Christmas. */
+    /** The last business day of the demo's year, before the shop closes for Christmas. */
     static final LocalDate LAST_DAY = LocalDate.of(2026, 12, 18);
 
     static final Customer ACME = new Customer("acme", "Acme Tools Ltd", "Dublin", "IE", 30);
@@ -52,7 +55,7 @@ final class DemoCompany {
         }
     }
 
-    /** An invoice, and the payment that settles it on a day that may be still to come. */
+    /** An invoice and the payment that settles it. The payment date may lie after the end of the demo's year. */
     record Sale(
             Customer customer, int invoice, int payment, String goods, long cents, LocalDate issued, LocalDate paid) {
         String invoiceKey() {
@@ -83,7 +86,7 @@ final class DemoCompany {
         }
     }
 
-    /** What an employee has spent on a trip. Its key is a UUID, which tells nothing about its date. */
+    /** An employee's claim for travel expenses. Its key is a UUID, so the key does not reveal the date. */
     record ExpenseClaim(int number, List<ExpenseLine> lines) {
         String key() {
             return UUID.nameUUIDFromBytes(("claim " + number).getBytes(UTF_8)).toString();
@@ -112,7 +115,9 @@ final class DemoCompany {
 
     private DemoCompany() {}
 
-    /** The claims of the first quarter. They have one to six lines, in turn. */
+    /**
+     * Returns the expense claims, which all fall in the first quarter. Their number of lines cycles from one to six.
+     */
     static List<ExpenseClaim> claims() {
         Random random = new Random(2026);
         return IntStream.range(0, 40)
@@ -125,7 +130,7 @@ final class DemoCompany {
                 .toList();
     }
 
-    /** The everyday sales, in the order of their invoices. Their payments have numbers from 1043. */
+    /** Returns the routine sales, ordered by invoice number. Their payment numbers start at 1043. */
     static List<Sale> sales() {
         Random random = new Random(2026);
         List<Sale> sales = new ArrayList<>();

@@ -28,7 +28,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Writes a year of the company's business, with one of each event that an auditor looks for. */
+/**
+ * Writes a year of the demo company's business, including an example of each kind of event that an auditor looks for.
+ */
 final class DemoDataWriter {
     static final TableName CUSTOMERS = TableName.of("customers");
     static final TableName INVOICES = TableName.of("invoices");
@@ -53,18 +55,22 @@ final class DemoDataWriter {
     private final DemoUsers users;
     private final @Nullable DemoClock clock;
 
-    /** Something that happens once, in the evening of its day. */
+    /** A one-off event, such as a late change to a payment, which is written in the evening of its day. */
     private interface Incident {
         void write() throws IOException;
     }
 
-    /** @param clock that of the database; null if it has a real one */
+    /**
+     * Creates a writer for the given users.
+     *
+     * @param clock the database's simulated clock; null if the database uses the real time
+     */
     DemoDataWriter(DemoUsers users, @Nullable DemoClock clock) {
         this.users = users;
         this.clock = clock;
     }
 
-    /** Throws if the database has a table of the books. */
+    /** Throws if the database already has one of the demo's tables. */
     static void checkAbsent(Database db) throws IOException {
         for (TableInfo table : db.tables()) {
             if (TABLES.contains(table.name())) {
@@ -94,7 +100,8 @@ final class DemoDataWriter {
         LocalDate unbooked = DemoCompany.FIRST_DAY;
         for (LocalDate day = unbooked; !day.isAfter(DemoCompany.LAST_DAY); day = day.plusDays(1)) {
             Incident incident = incidents.get(day);
-            // With a real clock all days get one date, so a few large batches are enough.
+            // With a real clock all entries get today's date anyway, so combine the days between incidents into large
+            // batches.
             if (clock != null || incident != null || day.equals(DemoCompany.LAST_DAY)) {
                 book(unbooked, day, sales);
                 unbooked = day.plusDays(1);
@@ -148,7 +155,9 @@ final class DemoDataWriter {
                                 "ann", "T-874", put(new WriteBatch(), INVOICES, invoice, lowered.invoiceJson("paid"))));
     }
 
-    /** These are the table's only writes after the first quarter. */
+    /**
+     * Returns the incidents in the table {@code expenses}, by date. They are its only writes after the first quarter.
+     */
     private Map<LocalDate, Incident> incidentsOfExpenses() {
         ExpenseClaim raised = new ExpenseClaim(36, List.of(new ExpenseLine("Dinner", 48_000)));
         ExpenseClaim shortened = new ExpenseClaim(17, claims.get(17).lines().subList(1, 6));
@@ -173,8 +182,8 @@ final class DemoDataWriter {
     }
 
     /**
-     * The clerk writes the invoices of some days, the bank reports their payments, and the bookkeeper closes what is
-     * paid and approves expenses.
+     * Writes the routine business of the days from {@code first} to {@code last}, inclusive. The clerk issues invoices,
+     * the bank reports payments, and the bookkeeper marks invoices as paid and approves expenses.
      */
     private void book(LocalDate first, LocalDate last, List<Sale> sales) throws IOException {
         WriteBatch issued = new WriteBatch();
@@ -206,7 +215,7 @@ final class DemoDataWriter {
         }
     }
 
-    /** Sets the clock to some time within an hour, which differs from day to day. */
+    /** Sets the simulated clock to a time within the given hour. The minutes and seconds vary from day to day. */
     private void setClock(LocalDate day, int hour) {
         if (clock != null) {
             clock.set(day.atTime(hour, 0).plusSeconds((day.getDayOfYear() + hour) * 1237L % 3600));
@@ -217,7 +226,10 @@ final class DemoDataWriter {
         return put(new WriteBatch(), PAYMENTS, sale.paymentKey(), sale.paymentJson());
     }
 
-    /** With a root at this moment, evidence can prove that it shows every later write. */
+    /**
+     * Builds the state proofs of all tables at the end of the first quarter. With a table root from that time, an
+     * evidence file can prove that it shows every later write.
+     */
     private void closeTheQuarter() throws IOException {
         for (TableName table : TABLES) {
             users.admin().db().buildProofs(table, (done, total) -> {});
@@ -243,7 +255,10 @@ final class DemoDataWriter {
         Task.await(tx.commit(List.of(), Runnable::run));
     }
 
-    /** A key stays in the ledger for ever, so this one does not name the person. */
+    /**
+     * Writes a private customer, and erases the value. Keys stay in the ledger permanently, so the key does not name
+     * the person.
+     */
     private void eraseACustomer() throws IOException {
         Customer person = new Customer("private-0017", "Lena Vogt", "Kassel", "DE", 14);
         long sequence = users.bookkeeper()

@@ -16,10 +16,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Those who write the company's books.
+ * The principals that write the demo's sample data.
  *
- * @param app writes on behalf of end users
- * @param password that of the auditor and the bookkeeper; empty if there are no logins
+ * @param app an application that writes on behalf of end users
+ * @param password the password of the auditor and the bookkeeper; empty if the server has no authentication
  */
 record DemoUsers(Author admin, Author bookkeeper, Author clerk, Author bank, Author app, String password) {
     static final String AUDITOR = "auditor";
@@ -30,10 +30,13 @@ record DemoUsers(Author admin, Author bookkeeper, Author clerk, Author bank, Aut
 
     private static final long TOKEN_SECONDS = 600;
 
-    /** No two of them look alike. */
+    /** The alphabet of generated passwords. It omits characters that are easily confused, such as l and 1. */
     private static final String PASSWORD_LETTERS = "abcdefghjkmnpqrstuvwxyz23456789";
 
-    /** A directory records the id as the author. A server takes the author from the token of the connection. */
+    /**
+     * A database connection that writes as one principal. A data directory records {@code id} as the author. A server
+     * ignores it, and takes the author from the connection's token.
+     */
     record Author(Database db, String id) {
         Commit write(WriteBatch batch) throws IOException {
             return db.write(batch.author(id));
@@ -44,17 +47,20 @@ record DemoUsers(Author admin, Author bookkeeper, Author clerk, Author bank, Aut
         }
     }
 
-    /** Gives a principal its way to the database. */
+    /** Opens a database connection that writes as a given principal. */
     interface Connector {
         Author as(Principal principal) throws IOException;
     }
 
-    /** For a server without authentication, which records no authors. */
+    /** Returns users that all share one connection, for a server without authentication, which records no authors. */
     static DemoUsers anonymous(Author nobody) {
         return new DemoUsers(nobody, nobody, nobody, nobody, nobody, "");
     }
 
-    /** Adds the principals, unless one of their names is taken. */
+    /**
+     * Adds the demo's principals to the database, and connects as those that write. Throws if one of their names is
+     * already in use.
+     */
     static DemoUsers create(Author admin, Connector connector) throws IOException {
         Accounts accounts = admin.db().accounts();
         for (Principal known : accounts.principals()) {
@@ -80,7 +86,9 @@ record DemoUsers(Author admin, Author bookkeeper, Author clerk, Author bank, Aut
                 admin, connector.as(bookkeeper), connector.as(clerk), connector.as(bank), connector.as(app), password);
     }
 
-    /** A token that lasts while the books are written. It is stored nowhere. */
+    /**
+     * Creates a ten-minute API token with which a principal writes the sample data. Its secret is not stored anywhere.
+     */
     static String token(Database db, Principal principal) throws IOException {
         return db.accounts().createToken(principal.id(), "demo", TOKEN_SECONDS).secret();
     }
@@ -94,7 +102,7 @@ record DemoUsers(Author admin, Author bookkeeper, Author clerk, Author bank, Aut
         return password.toString();
     }
 
-    /** Leaves out the password. */
+    /** Returns a fixed string, so that the password is never printed. */
     @Override
     public String toString() {
         return "Staff";

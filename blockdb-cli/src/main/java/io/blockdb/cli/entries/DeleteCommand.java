@@ -77,28 +77,30 @@ public final class DeleteCommand extends SentenceCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        Encoding written = encoding == null ? Encoding.TEXT : encoding;
-        String one = key;
-        String many = prefix;
-        if (one != null && many != null) {
+        Encoding keyEncoding = encoding == null ? Encoding.TEXT : encoding;
+        String singleKey = key;
+        String keyPrefix = prefix;
+        if (singleKey != null && keyPrefix != null) {
             throw new UsageException("KEY and --prefix exclude each other");
         }
-        if (many != null && verified.asked()) {
+        if (keyPrefix != null && verified.asked()) {
             throw new UsageException("--verified needs KEY");
         }
-        if (many != null && ifSequence != null) {
+        if (keyPrefix != null && ifSequence != null) {
             throw new UsageException("--if-sequence needs KEY");
         }
-        if (many != null) {
-            byte[] begin = written.decode("--prefix", many);
-            return new PrefixDeletion(session(), table.toWrite(), begin, verified.onBehalfOf())
+        if (keyPrefix != null) {
+            byte[] prefixBytes = keyEncoding.decode("--prefix", keyPrefix);
+            return new PrefixDeletion(session(), table.toWrite(), prefixBytes, verified.onBehalfOf())
                     .run(database(), yes, format);
         }
-        if (one == null || yes) {
+        if (singleKey == null || yes) {
             throw new UsageException(
-                    one == null ? "KEY is missing; --prefix deletes all keys with a prefix" : "--yes needs --prefix");
+                    singleKey == null
+                            ? "KEY is missing; --prefix deletes all keys with a prefix"
+                            : "--yes needs --prefix");
         }
-        byte[] bytes = WriteLimits.key(written.decode("KEY", one));
+        byte[] bytes = WriteLimits.key(keyEncoding.decode("KEY", singleKey));
         TableName name = table.toWrite();
         WriteBatch batch = new WriteBatch().delete(name, bytes);
         if (ifSequence != null) {
@@ -124,12 +126,15 @@ public final class DeleteCommand extends SentenceCommand {
         }
     }
 
-    /** Whether the table does not exist. Returns false if that is unknown, so that the original refusal is reported. */
-    private static boolean isMissing(Database db, TableName table, RefusedException refusal) {
+    /**
+     * Returns whether a table does not exist. Returns false if the tables cannot be listed, so that the original
+     * rejection is reported.
+     */
+    private static boolean isMissing(Database db, TableName table, RefusedException rejection) {
         try {
             return db.tables().stream().noneMatch(info -> info.name().equals(table));
         } catch (IOException e) {
-            refusal.addSuppressed(e);
+            rejection.addSuppressed(e);
             return false;
         }
     }

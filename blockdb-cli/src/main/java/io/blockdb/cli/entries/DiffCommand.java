@@ -38,7 +38,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code diff}: prints what has happened to the records of a table between two moments. */
+/** {@code diff}: prints the changes to a table's records between two points in time. */
 @Command(
         name = "diff",
         description = "Show what changed between two points in time, and who changed it.",
@@ -62,7 +62,7 @@ import picocli.CommandLine.Option;
             "  blockdb-cli diff --table payments --prefix 2026-03/ --from 2026-03-31 --proved"
         })
 public final class DiffCommand extends BaseCommand {
-    private static final long STEPS_BYTES_MAX = 16 << 20;
+    private static final long HISTORY_BYTES_MAX = 16 << 20;
 
     @Mixin
     private TableOption table;
@@ -123,10 +123,13 @@ public final class DiffCommand extends BaseCommand {
         StoreSnapshot end = db.read(period.end().point());
         ReadPoint start = first == null ? null : first.point();
         Listing listing = pages(
-                end, start, query, (change, names) -> printer.add(change, names, between(end, change, printer)::get));
+                end,
+                start,
+                query,
+                (change, names) -> printer.add(change, names, intermediateValues(end, change, printer)::get));
         DiffTotals totals = listing.totals();
         if (query.output() != DiffQuery.Content.TOTALS && !totals.gaps().isEmpty()) {
-            // The pages of a list may count a value twice.
+            // Query the totals separately, because adding up the pages may count a missing or unreadable field twice.
             DiffTotals exact =
                     pages(end, start, query.totals(""), (change, names) -> {}).totals();
             totals = totals.withGaps(exact.compared(), exact.gaps());
@@ -137,7 +140,10 @@ public final class DiffCommand extends BaseCommand {
         return explain(messages(), listing.notes(), all.counts().equals(DiffTotals.NONE.counts()), all);
     }
 
-    /** Says what could not be searched, and for an empty list what was. Returns the exit code. */
+    /**
+     * Prints warnings about what could not be searched and, if the result is empty, a note on what was searched.
+     * Returns the command's exit code.
+     */
     static int explain(ErrorOutput messages, SearchNotes notes, boolean empty, DiffTotals totals) {
         if (empty && !notes.searched().isEmpty()) {
             messages.note(notes.searched() + " If you expected more, check the spelling and the case.");
@@ -181,15 +187,19 @@ public final class DiffCommand extends BaseCommand {
         return new Listing(totals, result.notes().with(warnings));
     }
 
-    /** The values that the printer needs and the change lacks, by their sequences. */
-    private Map<Long, RecordChange.Value> between(StoreSnapshot end, RecordChange change, DiffPrinter printer)
-            throws IOException {
+    /**
+     * Fetches a record's intermediate values, which the printer needs but the change does not include, from the
+     * record's history. Returns them by sequence.
+     */
+    private Map<Long, RecordChange.Value> intermediateValues(
+            StoreSnapshot end, RecordChange change, DiffPrinter printer) throws IOException {
         Map<Long, RecordChange.Value> values = new HashMap<>();
         OptionalLong first = printer.firstLackingValue(change);
-        // An auditor who may read no value may read no history either.
+        // Skip the request if all values are withheld: an auditor who may not read values may not read the history
+        // either.
         if (first.isPresent() && change.values().stream().anyMatch(value -> value.bytes() != null)) {
             for (Entry entry : end.history(
-                            table.toRead(), change.key(), first.getAsLong(), RecordChange.EVENTS_MAX, STEPS_BYTES_MAX)
+                            table.toRead(), change.key(), first.getAsLong(), RecordChange.EVENTS_MAX, HISTORY_BYTES_MAX)
                     .revisions()) {
                 Revision read = entry.revision();
                 values.put(
@@ -202,8 +212,9 @@ public final class DiffCommand extends BaseCommand {
     }
 
     /**
-     * A field that some records lack is usual. One that cannot be compared, or that none has, makes the answer
-     * worthless.
+     * Returns exit code 1 if the result may be misleading, and otherwise 0. A field that only some records lack is
+     * normal. The result is misleading if a field cannot be compared or exists in no record, if the server does not
+     * report such fields, or if a sum found only zeros and unreadable values.
      */
     private static int exitCode(DiffTotals totals) {
         boolean emptySum = totals.sums().stream()

@@ -25,9 +25,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prints changes or their totals: for people with lines that begin with - and +, or as rows.
+ * Prints the result of {@code diff}: the changes or their totals, either in the style of a unified diff or as JSON or
+ * CSV rows.
  *
- * <p>Threading: one thread; used once.
+ * <p>Threading: not thread-safe. An instance prints one result.
  */
 final class DiffPrinter {
     private static final List<Column> COLUMNS = List.of(
@@ -45,31 +46,42 @@ final class DiffPrinter {
     private final CliSession session;
     private final OutputFormat format;
     private final DiffQuery query;
-    private final TotalsBuilder listed;
-    private final ChangeFormat shown;
+    private final TotalsBuilder listedTotals;
+    private final ChangeFormat formatter;
     private final @Nullable FieldCsv csv;
 
-    /** Null if the output is for people, has only totals, or has columns for fields. */
+    /**
+     * The writer of JSON or CSV rows. Null if the output is human-readable, has only totals, or has columns for
+     * individual fields.
+     */
     private final @Nullable Rows rows;
 
-    /** @param fields as in {@link ChangeOptions#fields} */
+    /**
+     * Creates a printer for one diff.
+     *
+     * @param fields the fields that get their own CSV columns: an empty list for all fields, or null for no such
+     *     columns
+     */
     DiffPrinter(CliSession session, OutputFormat format, DiffQuery query, @Nullable List<String> fields) {
         this.session = session;
         this.format = format;
         this.query = query;
-        this.listed = new TotalsBuilder(query.sum());
-        this.shown = new ChangeFormat(session, query.output() == DiffQuery.Content.VALUES, false);
-        this.csv = fields == null ? null : new FieldCsv(shown, List.of(), fields);
+        this.listedTotals = new TotalsBuilder(query.sum());
+        this.formatter = new ChangeFormat(session, query.output() == DiffQuery.Content.VALUES, false);
+        this.csv = fields == null ? null : new FieldCsv(formatter, List.of(), fields);
         this.rows = csv != null || format == OutputFormat.TABLE || query.output() == DiffQuery.Content.TOTALS
                 ? null
                 : Rows.of(format, session, COLUMNS);
     }
 
-    /** The sequence of the first value that the steps of a change need, and that it does not have. */
+    /**
+     * Returns the sequence of the first value that is needed to print a change's events, but is not included in the
+     * change. The result is empty if no value is lacking.
+     */
     OptionalLong firstLackingValue(RecordChange change) {
         return change.events().stream()
                 .filter(event -> format == OutputFormat.TABLE
-                        && shown.showsValues()
+                        && formatter.showsValues()
                         && (event.kind() == Kind.ADDED || event.kind() == Kind.CHANGED))
                 .mapToLong(Event::sequence)
                 .filter(sequence -> ChangeFormat.known(change, sequence).isEmpty())
@@ -77,27 +89,31 @@ final class DiffPrinter {
     }
 
     /**
-     * @param names of authors, by their ids
-     * @param others the further values of the record by their sequences, as far as they can be read
+     * Prints the change to one record, unless only totals are requested, and adds it to the totals.
+     *
+     * @param names the authors' names, by id
+     * @param otherValues looks up the record's intermediate values by sequence; it returns null for a value that cannot
+     *     be read
      */
-    void add(RecordChange change, Map<String, String> names, LongFunction<@Nullable Value> others) throws IOException {
-        listed.add(change);
+    void add(RecordChange change, Map<String, String> names, LongFunction<@Nullable Value> otherValues)
+            throws IOException {
+        listedTotals.add(change);
         if (csv != null) {
             csv.add(List.of(), change, names);
         } else if (rows != null) {
             rows.add(
                     change.key(),
                     change.kind().toString(),
-                    shown.bytes(change.before()),
-                    shown.bytes(change.after()),
-                    shown.bytes(change.previous()),
-                    shown.state(change.before()),
-                    shown.state(change.after()),
-                    shown.fields(change, format),
+                    formatter.bytes(change.before()),
+                    formatter.bytes(change.after()),
+                    formatter.bytes(change.previous()),
+                    formatter.state(change.before()),
+                    formatter.state(change.after()),
+                    formatter.fields(change, format),
                     events(change, names),
                     change.eventCount());
         } else if (query.output() != DiffQuery.Content.TOTALS) {
-            shown.print(change.kind() + " " + Text.shown(change.key()), change, names, others);
+            formatter.print(change.kind() + " " + Text.shown(change.key()), change, names, otherValues);
         }
     }
 
@@ -122,12 +138,13 @@ final class DiffPrinter {
     }
 
     /**
-     * Completes the output. Returns the totals of all records.
+     * Finishes the output, prints any warnings, and returns the totals of all changed records.
      *
-     * @param counted the gaps, and the totals of the records that were not listed
+     * @param counted the totals of the records that were not passed to {@link #add}, and the fields that were missing
+     *     or unreadable
      */
     DiffTotals end(DiffTotals counted) throws IOException {
-        DiffTotals totals = counted.plus(listed.build());
+        DiffTotals totals = counted.plus(listedTotals.build());
         boolean hasGaps = totals.compared() < 0 || !totals.gaps().isEmpty();
         if (hasGaps) {
             session.out().alsoUnproved("gaps");

@@ -5,7 +5,7 @@ import io.blockdb.text.WriteLimits;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The KEY of a command and how it is written. */
+/** The base class of mixins for the argument KEY, with the option {@code --key-encoding}. */
 abstract class EncodedKey {
     @Option(
             names = "--key-encoding",
@@ -13,20 +13,22 @@ abstract class EncodedKey {
             description = "Encoding of KEY: text (default), base64 or hex.")
     private @Nullable Encoding encoding;
 
-    /** The key as it was written, for messages. */
+    /** Returns KEY as the user typed it, without decoding. */
     abstract String written();
 
-    /** Whether {@code --key-encoding} is given. */
+    /** Returns whether the encoding is explicit, that is, {@code --key-encoding} is given. */
     boolean exact() {
         return encoding != null;
     }
 
-    /** The key's bytes, decoded as {@code --key-encoding} says, or as text without it. */
+    /** Returns the key's bytes, decoded according to {@code --key-encoding}. The default encoding is UTF-8 text. */
     byte[] bytes() {
         return WriteLimits.key((encoding == null ? Encoding.TEXT : encoding).decode("KEY", written()));
     }
 
-    /** The decoded bytes if KEY is canonical base64 of an allowed key, else null. */
+    /**
+     * Decodes KEY as base64. Returns null if it is not canonical base64, or the result is empty or too long for a key.
+     */
     byte @Nullable [] canonicalBase64() {
         byte[] bytes = Encoding.canonicalBase64(written());
         return bytes == null || bytes.length == 0 || bytes.length > WriteLimits.KEY_BYTES ? null : bytes;

@@ -46,7 +46,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code erase}: erases values of one record for good, or lists what was erased. */
+/** {@code erase}: permanently erases values of one record, lists erasures, or runs or resumes age-based erasure. */
 @Command(
         name = "erase",
         description = "Permanently erase a value (GDPR) without invalidating proofs.",
@@ -76,14 +76,18 @@ public final class EraseCommand extends RecordsCommand {
     private static final int WAIT_MAX = 600;
 
     /**
-     * A command without --sequence lists at most this many entries, and reads about this many bytes of their values.
+     * The maximum number of entries that are listed for the user to choose from if {@code --sequence} is missing.
+     * {@code CANDIDATE_BYTES} is the approximate limit on the values that are read for that list.
      */
     private static final int CANDIDATES_MAX = 1_000;
 
     private static final int CANDIDATE_BYTES = 16 << 20;
 
-    /** Nothing records these copies, so no erasure can know whether there are any. */
-    private static final String UNSEEN = "Erasure does not affect exports, evidence files or disk snapshots";
+    /**
+     * The reminder printed after an erasure. BlockDB keeps no record of such copies, so it cannot tell whether any
+     * exist.
+     */
+    private static final String UNTRACKED_COPIES = "Erasure does not affect exports, evidence files or disk snapshots";
 
     private static final List<Column> LIST = List.of(
             Column.bytes("key", "KEY"),
@@ -210,7 +214,7 @@ public final class EraseCommand extends RecordsCommand {
         Long number = sequence;
         RevisionScope scope = revisions;
         if (number == null && scope == null) {
-            return candidates(given, name, key);
+            return listCandidates(given, name, key);
         }
         if (number != null && scope != null) {
             throw new UsageException("give --sequence for one value, or --revisions for several, but not both");
@@ -251,8 +255,8 @@ public final class EraseCommand extends RecordsCommand {
                     "--resume applies to all tables: it takes no KEY, and no option but --yes, --author and"
                             + " --output");
         }
-        boolean waits = database().reading(db -> ResumePreview.print(db, messages()));
-        if (waits) {
+        boolean paused = database().reading(db -> ResumePreview.print(db, messages()));
+        if (paused) {
             if (!yes
                     && !Confirmation.ask(
                             session(), "Resume erasing?", "this would permanently erase the values that are due")) {
@@ -262,10 +266,10 @@ public final class EraseCommand extends RecordsCommand {
             database().signing(db -> db.maintenance().resumeErasure(false, author()));
         }
         if (format == OutputFormat.TABLE) {
-            out().line(waits ? "Resumed automatic erasure" : "Automatic erasure is not waiting for --resume");
+            out().line(paused ? "Resumed automatic erasure" : "Automatic erasure is not waiting for --resume");
         } else {
             try (Rows rows = Rows.object(out(), List.of(Column.flag("resumed", "")), false)) {
-                rows.add(waits);
+                rows.add(paused);
             }
         }
         return ExitCode.DONE;
@@ -316,7 +320,10 @@ public final class EraseCommand extends RecordsCommand {
         return ExitCode.DONE;
     }
 
-    /** Only a running server knows which erasures its continuous backup lacks. */
+    /**
+     * Warns that a data directory's list of pending erasures does not cover its continuous backup, if it has one. Only
+     * a running server tracks which erasures the backup lacks.
+     */
     private void warnOfUnseenBackup() throws IOException {
         Path directory = database().directory();
         String url = directory == null ? "" : MemberFiles.backupUrl(MemberFiles.dataDirectoryOf(directory));
@@ -327,8 +334,11 @@ public final class EraseCommand extends RecordsCommand {
         }
     }
 
-    /** Lists the entries of the key, for a command without --sequence. */
-    private int candidates(String given, TableName name, byte[] key) throws IOException {
+    /**
+     * Reports that {@code --sequence} is missing, lists the key's entries for the user to choose from, and returns the
+     * exit code.
+     */
+    private int listCandidates(String given, TableName name, byte[] key) throws IOException {
         return database().reading(db -> {
             StoreSnapshot.History history = db.now().history(name, key, 0, CANDIDATES_MAX, CANDIDATE_BYTES);
             List<Entry> entries = new ArrayList<>(history.revisions());
@@ -376,9 +386,9 @@ public final class EraseCommand extends RecordsCommand {
             throws IOException {
         List<String> warnings = new ArrayList<>();
         ErasureReport report = database().signing(db -> {
-            ErasedValue erased = db.maintenance().erase(name, key, number, why, author(), patience());
+            ErasedValue erased = db.maintenance().erase(name, key, number, why, author(), waitTimeout());
             warnings.addAll(erased.copies().warnings());
-            remind(db, warnings);
+            remindOfPredecessors(db, warnings);
             return report(db, erased);
         });
         Commit commit = report.erased().commit();
@@ -398,7 +408,7 @@ public final class EraseCommand extends RecordsCommand {
         }
         report.print(messages());
         if (format == OutputFormat.TABLE && !commit.existing()) {
-            messages().line(UNSEEN);
+            messages().line(UNTRACKED_COPIES);
         }
         warn(warnings);
         return ExitCode.DONE;
@@ -411,7 +421,7 @@ public final class EraseCommand extends RecordsCommand {
         Result result = database().signing(db -> {
             ErasedRecord done;
             try {
-                done = db.maintenance().eraseRevisions(name, key, scope, why, author(), patience());
+                done = db.maintenance().eraseRevisions(name, key, scope, why, author(), waitTimeout());
             } catch (IOException | RefusedException e) {
                 if (ErrorCode.of(e) == ErrorCode.NOT_FOUND) {
                     PreviousLedgers.remind(db, messages(), "erasure"); // The key may be in an earlier database.
@@ -419,7 +429,7 @@ public final class EraseCommand extends RecordsCommand {
                 throw e;
             }
             warnings.addAll(done.warnings());
-            remind(db, warnings);
+            remindOfPredecessors(db, warnings);
             ErasedValue last = done.last();
             return new Result(done, last == null ? null : report(db, last));
         });
@@ -443,14 +453,17 @@ public final class EraseCommand extends RecordsCommand {
             report.print(messages());
         }
         if (format == OutputFormat.TABLE && erased > 0) {
-            messages().line(UNSEEN);
+            messages().line(UNTRACKED_COPIES);
         }
         warn(warnings);
         return ExitCode.DONE;
     }
 
-    /** Names a previous database as the other commands do, and takes it off the warnings. */
-    private void remind(Database db, List<String> warnings) {
+    /**
+     * Prints the reminders to repeat the erasure in the databases that this one continues. They are printed as notes,
+     * as by other commands, and removed from {@code warnings} so that they do not appear twice.
+     */
+    private void remindOfPredecessors(Database db, List<String> warnings) {
         List<String> reminders = PreviousLedgers.reminders(db, "erasure");
         reminders.forEach(messages()::note);
         warnings.removeAll(reminders);
@@ -460,11 +473,14 @@ public final class EraseCommand extends RecordsCommand {
         warnings.forEach(warning -> messages().warning(Text.printable(warning)));
     }
 
-    private @Nullable Duration patience() {
+    private @Nullable Duration waitTimeout() {
         return wait == null ? null : Duration.ofSeconds(wait);
     }
 
-    /** Deletes the copies in the quarantine first, if that was asked for. */
+    /**
+     * Builds the report for an erasure. With {@code --purge-copies}, it first deletes the ledger copies in
+     * {@code quarantine/}.
+     */
     private ErasureReport report(Database db, ErasedValue erased) throws IOException {
         if (!purge) {
             return new ErasureReport(erased, List.of());

@@ -12,7 +12,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * What the command says about an erasure: where it is recorded, and where the value may still be.
+ * The report that {@code erase} prints: where the erasure is recorded in the ledger, and where copies of the value may
+ * remain.
  *
  * @param purged the files that {@code --purge-copies} has deleted
  */
@@ -26,11 +27,11 @@ record ErasureReport(ErasedValue erased, List<Path> purged) {
             Column.number("quarantined_copies", ""),
             Column.number("backups", ""));
 
-    /** What a cluster adds to {@link #COLUMNS}. */
+    /** The additional JSON fields for an erasure in a cluster. */
     private static final List<Column> OF_CLUSTER =
             List.of(Column.flag("erased_everywhere", ""), new Column("members", "", Column.Kind.OBJECT));
 
-    /** Appends the fields of the JSON output. */
+    /** Appends the report's columns and cells to those of the command's JSON output. */
     void addTo(List<Column> columns, List<Object> cells) {
         Commit commit = erased.commit();
         columns.addAll(COLUMNS);
@@ -76,7 +77,7 @@ record ErasureReport(ErasedValue erased, List<Path> purged) {
         return fields;
     }
 
-    /** Says where the value is gone, and where it may remain. */
+    /** Prints where the value has been removed, and where copies may remain. */
     void print(ErrorOutput messages) {
         printMembers(messages);
         Boolean backupPending = erased.backupPending();
@@ -113,7 +114,7 @@ record ErasureReport(ErasedValue erased, List<Path> purged) {
         }
     }
 
-    /** Says on which members of the cluster the value is gone. */
+    /** Prints which cluster members have removed the value, and which have not yet. */
     private void printMembers(ErrorOutput messages) {
         List<ErasedValue.Member> members = erased.members();
         String done = members.stream()
@@ -123,17 +124,17 @@ record ErasureReport(ErasedValue erased, List<Path> purged) {
         if (!done.isEmpty()) {
             messages.line("The value is gone from the ledger and the Raft log of " + done);
         }
-        boolean left = false;
+        boolean anyPending = false;
         for (ErasedValue.Member member : members) {
             if (!member.done()) {
-                left = true;
+                anyPending = true;
                 messages.line(Text.printable(member.id())
                         + (member.reachable()
                                 ? " still has the value in its " + (member.overwritten() ? "Raft log" : "ledger")
                                 : " does not answer; it erases the value when it returns"));
             }
         }
-        if (left) {
+        if (anyPending) {
             messages.line("Repeat the command to check again");
         }
     }

@@ -29,29 +29,29 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes changes as CSV with two columns for each field: before and after. The first line names the fields. So unless
- * the user has named them, all changes wait in memory.
+ * Writes changes as CSV with two columns for each JSON field: before and after. The header line must list all fields.
+ * Unless the user has named them, all changes are therefore buffered in memory, up to about a quarter of the heap.
  *
- * <p>Threading: one thread; used once.
+ * <p>Threading: not thread-safe. An instance prints one result.
  */
 final class FieldCsv {
-    /** Excel takes 16,384 columns. */
+    /** The maximum number of fields. Each needs two columns, and Excel allows 16,384. */
     private static final int FIELDS_MAX = 8000;
 
-    private static final int BYTES_OF_OBJECTS = 512;
+    private static final int OVERHEAD_BYTES_PER_EVENT = 512;
     private static final int CELL_LENGTH_MAX = 32_767;
     private static final Pattern LOSES_DIGITS = Pattern.compile("0\\d+|-?\\d{16,}");
     private static final JsonFactory JSON = new JsonFactory();
 
-    private final ChangeFormat shown;
+    private final ChangeFormat formatter;
     private final List<String> leading;
     private final List<String> named;
     private final Set<String> found = new TreeSet<>();
-    private final List<Line> waiting = new ArrayList<>();
-    private long room = Runtime.getRuntime().maxMemory() / 4;
+    private final List<Line> buffered = new ArrayList<>();
+    private long remainingBytes = Runtime.getRuntime().maxMemory() / 4;
     private @Nullable Rows rows;
     private long longCells;
-    private long withSteps;
+    private long withSeveralEvents;
     private long withoutFields;
     private String example = "";
 
@@ -59,25 +59,28 @@ final class FieldCsv {
             List<@Nullable Object> cells, RecordChange change, byte @Nullable [] before, byte @Nullable [] after) {}
 
     /**
-     * @param leading the names of further columns, which come first
-     * @param named empty for all fields
+     * Creates a writer for one result.
+     *
+     * @param leading the names of additional columns, which come first
+     * @param named the fields that get columns; empty for all fields
      */
-    FieldCsv(ChangeFormat shown, List<String> leading, List<String> named) {
-        this.shown = shown;
+    FieldCsv(ChangeFormat formatter, List<String> leading, List<String> named) {
+        this.formatter = formatter;
         this.leading = leading;
         this.named = named;
     }
 
-    /** Whether some changes were added and are not written yet. */
+    /** Returns whether any changes are buffered, and have not been written yet. */
     boolean isBehind() {
-        return !waiting.isEmpty();
+        return !buffered.isEmpty();
     }
 
     void add(List<@Nullable Object> first, RecordChange change, Map<String, String> names) throws IOException {
         RecordChange.Event last = change.events().get(change.events().size() - 1);
-        withSteps += change.eventCount() > 1 ? 1 : 0;
+        withSeveralEvents += change.eventCount() > 1 ? 1 : 0;
         Author author = Author.parse(last.author());
-        Line line = new Line(new ArrayList<>(first), change, shown.bytes(change.before()), shown.bytes(change.after()));
+        Line line = new Line(
+                new ArrayList<>(first), change, formatter.bytes(change.before()), formatter.bytes(change.after()));
         Collections.addAll(
                 line.cells,
                 change.key(),
@@ -87,42 +90,42 @@ final class FieldCsv {
                 author.endUser(),
                 author.reference(),
                 change.eventCount(),
-                shown.state(change.before()),
-                shown.stateAfter(change));
-        if (!named.isEmpty() || !shown.showsValues()) {
+                formatter.state(change.before()),
+                formatter.stateAfter(change));
+        if (!named.isEmpty() || !formatter.showsValues()) {
             write(line);
             return;
         }
         found.addAll(fieldsOf(line.before).keySet());
         found.addAll(fieldsOf(line.after).keySet());
-        waiting.add(line);
-        room -= (long) BYTES_OF_OBJECTS * change.events().size()
-                + Stream.of(change.key(), line.before, line.after, shown.bytes(change.previous()))
+        buffered.add(line);
+        remainingBytes -= (long) OVERHEAD_BYTES_PER_EVENT * change.events().size()
+                + Stream.of(change.key(), line.before, line.after, formatter.bytes(change.previous()))
                         .mapToLong(bytes -> bytes == null ? 0 : bytes.length)
                         .sum();
-        if (room < 0 || found.size() > FIELDS_MAX) {
+        if (remainingBytes < 0 || found.size() > FIELDS_MAX) {
             throw new UsageException(
-                    CountFormat.format(waiting.size(), "change") + " with " + CountFormat.format(found.size(), "field")
+                    CountFormat.format(buffered.size(), "change") + " with " + CountFormat.format(found.size(), "field")
                             + " are too large to give every field a column: select the fields with --fields, or narrow"
                             + " the list");
         }
     }
 
-    /** Completes the output. */
+    /** Writes the buffered changes, prints any warnings, and finishes the CSV. */
     void end() throws IOException {
-        for (Line line : waiting) {
+        for (Line line : buffered) {
             write(line);
         }
-        waiting.clear();
-        ErrorOutput messages = shown.session().messages();
+        buffered.clear();
+        ErrorOutput messages = formatter.session().messages();
         if (withoutFields > 0) {
             messages.warning(
                     "the columns of fields lack " + CountFormat.format(withoutFields, "value") + ", such as that of '"
                             + example + "': it is not shown, is not a JSON object, or has a field twice");
         }
-        if (withSteps > 0) {
+        if (withSeveralEvents > 0) {
             messages.note(
-                    "for " + CountFormat.format(withSteps, "record")
+                    "for " + CountFormat.format(withSeveralEvents, "record")
                             + " with several steps, the CSV has only the net effect and the last author: 'log' writes each step");
         }
         if (longCells > 0) {
@@ -151,14 +154,17 @@ final class FieldCsv {
             Stream<Column> whole = Stream.of(Column.bytes("before", ""), Column.bytes("after", ""));
             rows = Rows.of(
                     OutputFormat.CSV,
-                    shown.session(),
+                    formatter.session(),
                     Stream.concat(names.stream().map(name -> Column.text(name, "")), whole)
                             .toList());
         }
         return rows;
     }
 
-    /** A value without fields is written whole. */
+    /**
+     * Writes the row of one change. A value that has no JSON fields is written whole, in the column {@code before} or
+     * {@code after}.
+     */
     private void write(Line line) throws IOException {
         Map<String, String> before = fieldsOf(line.before);
         Map<String, String> after = fieldsOf(line.after);
@@ -175,8 +181,8 @@ final class FieldCsv {
         cells.add(before.isEmpty() ? line.before : null);
         cells.add(after.isEmpty() ? line.after : null);
         boolean allText = Rows.allText(cells.toArray());
-        if (shown.session().forSpreadsheet()) {
-            cells.replaceAll(cell -> allText || !(cell instanceof byte[]) ? guarded(cell) : cell);
+        if (formatter.session().forSpreadsheet()) {
+            cells.replaceAll(cell -> allText || !(cell instanceof byte[]) ? protectDigits(cell) : cell);
         }
         rows().add(cells.toArray());
     }
@@ -186,13 +192,16 @@ final class FieldCsv {
     }
 
     private void countIfEmpty(RecordChange change, RecordChange.@Nullable Value value, Map<String, String> fields) {
-        if (value != null && fields.isEmpty() && shown.showsValues() && withoutFields++ == 0) {
+        if (value != null && fields.isEmpty() && formatter.showsValues() && withoutFields++ == 0) {
             example = Text.shown(change.key());
         }
     }
 
-    /** Keeps a spreadsheet from dropping digits. */
-    private @Nullable Object guarded(@Nullable Object cell) {
+    /**
+     * Prefixes a number with an apostrophe if a spreadsheet would drop its leading zeros or round it. Also counts the
+     * cells that are too long for Excel.
+     */
+    private @Nullable Object protectDigits(@Nullable Object cell) {
         String text = cell instanceof byte[] bytes ? new String(bytes, UTF_8) : String.valueOf(cell);
         longCells += text.length() > CELL_LENGTH_MAX ? 1 : 0;
         if (!LOSES_DIGITS.matcher(text).matches()) {

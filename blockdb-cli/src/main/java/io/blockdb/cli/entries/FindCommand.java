@@ -128,7 +128,9 @@ public final class FindCommand extends RecordsCommand {
             description = "Abort after reading N entries; default: unlimited on a data directory, 1000000 on a server.")
     private @Nullable Long scanLimit;
 
-    /** {@code --count} prints a plain number, which scripts can use directly. */
+    /**
+     * Makes a plain number the default output of {@code --count}, even in a pipe, so that scripts can use it directly.
+     */
     @Override
     protected OutputFormat usualFormat() {
         return count && (groupBy + sum + min + max).isBlank() ? OutputFormat.TABLE : super.usualFormat();
@@ -148,7 +150,7 @@ public final class FindCommand extends RecordsCommand {
         if (scanLimit != null && scanLimit < 1) {
             throw new UsageException("--scan-limit must be at least 1");
         }
-        Query asked = Query.of(name)
+        Query requested = Query.of(name)
                 .where(where)
                 .order(order)
                 .fields(fields)
@@ -157,7 +159,7 @@ public final class FindCommand extends RecordsCommand {
                 .min(min)
                 .max(max)
                 .scanMax(scanLimit == null ? Query.SCAN_MAX : scanLimit);
-        Query query = noIndex ? asked.withoutIndex() : asked;
+        Query query = noIndex ? requested.withoutIndex() : requested;
         if (query.isGrouped() && (keysOnly || !order.isEmpty())) {
             throw new UsageException(
                     "groups are sorted by their values, and cannot be combined with --order or --keys-only");
@@ -171,36 +173,43 @@ public final class FindCommand extends RecordsCommand {
             }
             return database().reading(db -> count(db, limited(db, query).counting(), format));
         }
-        long usual = session().streams().outIsTerminal() ? TERMINAL_LIMIT : 0;
-        long wanted = limit == null ? usual : limit;
-        long most = wanted == 0 ? Long.MAX_VALUE : wanted;
-        return database().reading(db -> print(db, limited(db, query), format, most));
+        long defaultLimit = session().streams().outIsTerminal() ? TERMINAL_LIMIT : 0;
+        long wanted = limit == null ? defaultLimit : limit;
+        long maxRows = wanted == 0 ? Long.MAX_VALUE : wanted;
+        return database().reading(db -> print(db, limited(db, query), format, maxRows));
     }
 
-    /** The limit protects the other users of a server. A directory has none. */
+    /**
+     * Removes the default scan limit on a data directory, unless {@code --scan-limit} is given. The limit only exists
+     * to protect the other users of a server.
+     */
     private Query limited(Database db, Query query) {
         return scanLimit == null && db instanceof EmbeddedDatabase ? query.scanMax(Long.MAX_VALUE) : query;
     }
 
-    private StoreSnapshot moment(Database db, Query query) throws IOException {
-        StoreSnapshot moment = AtOption.of(db, sinceExpired.with(at));
+    private StoreSnapshot openSnapshot(Database db, Query query) throws IOException {
+        StoreSnapshot snapshot = AtOption.of(db, sinceExpired.with(at));
         messages().notes(db.notes().ofRange(query.table(), sinceExpired.point(at), KeyRange.all()));
-        return moment;
+        return snapshot;
     }
 
     private int count(Database db, Query query, OutputFormat format) throws IOException {
-        StoreSnapshot moment = moment(db, query);
-        SearchResultPage counted = moment.find(query, EntryDetail.KEY, session().cancellation()::check);
+        StoreSnapshot snapshot = openSnapshot(db, query);
+        SearchResultPage counted =
+                snapshot.find(query, EntryDetail.KEY, session().cancellation()::check);
         noteIfNone(db, query, counted.count());
         noteGaps(counted);
         ScanCommand.printCount(out(), session(), format, query.table(), counted.count());
         GapWarnings gaps = new GapWarnings(query);
         gaps.add(counted);
-        noteHow(moment, gaps, counted.index(), counted.examined());
+        printSearchNotes(snapshot, gaps, counted.index(), counted.examined());
         return ExitCode.DONE;
     }
 
-    /** Marks the JSON of a count or a sum that may lack records. */
+    /**
+     * Adds {@code gaps} to the JSON field {@code unproved} if a field was missing or unreadable in some records, which
+     * a count or sum may therefore omit.
+     */
     private void noteGaps(SearchResultPage page) {
         if (!page.gaps().isEmpty()) {
             out().alsoUnproved("gaps");
@@ -218,7 +227,8 @@ public final class FindCommand extends RecordsCommand {
                 .columns()
                 .size();
         for (String field : query.columns()) {
-            // In quotes it is the same field, and differs from the columns that every answer has.
+            // Quote a field whose name clashes with a built-in column. In query syntax, the quoted name is the same
+            // field.
             String name = List.of("key", "encoding", "count", "unproved").contains(field) ? '"' + field + '"' : field;
             columns.add(columns.size() < named ? Column.text(name, name) : Column.number(name, name));
         }
@@ -230,7 +240,10 @@ public final class FindCommand extends RecordsCommand {
         return columns;
     }
 
-    /** The cells of a row. Numbers have all their digits and no exponent. */
+    /**
+     * Converts the values of selected fields to the cells of a row. Numbers keep all their digits, and have no
+     * exponent.
+     */
     private static List<@Nullable Object> cells(Map<String, @Nullable Object> values) {
         List<@Nullable Object> cells = new ArrayList<>();
         values.forEach((name, value) ->
@@ -251,10 +264,10 @@ public final class FindCommand extends RecordsCommand {
         }
     }
 
-    private int print(Database db, Query query, OutputFormat format, long most) throws IOException {
-        // One more than is shown, to know whether there are more.
-        Query page = query.limit((int) Math.min(Query.LIMIT_MAX, most == Long.MAX_VALUE ? most : most + 1));
-        StoreSnapshot moment = moment(db, query);
+    private int print(Database db, Query query, OutputFormat format, long maxRows) throws IOException {
+        // Fetch one extra row, to detect whether there are more.
+        Query page = query.limit((int) Math.min(Query.LIMIT_MAX, maxRows == Long.MAX_VALUE ? maxRows : maxRows + 1));
+        StoreSnapshot snapshot = openSnapshot(db, query);
         long written = 0;
         long examined = 0;
         boolean more = false;
@@ -262,7 +275,7 @@ public final class FindCommand extends RecordsCommand {
         GapWarnings gaps = new GapWarnings(query);
         try (Rows rows = Rows.of(format, session(), columns(query))) {
             do {
-                found = moment.find(
+                found = snapshot.find(
                         page,
                         keysOnly ? EntryDetail.KEY : EntryDetail.VALUE,
                         session().cancellation()::check);
@@ -273,8 +286,8 @@ public final class FindCommand extends RecordsCommand {
                 }
                 int size =
                         query.isGrouped() ? found.groups().size() : found.hits().size();
-                more = size > most - written;
-                for (int i = 0; i < size && written < most; i++, written++) {
+                more = size > maxRows - written;
+                for (int i = 0; i < size && written < maxRows; i++, written++) {
                     if (query.isGrouped()) {
                         List<@Nullable Object> cells =
                                 cells(found.groups().get(i).values());
@@ -288,7 +301,7 @@ public final class FindCommand extends RecordsCommand {
             } while (!more && found.next() != null);
         }
         noteIfNone(db, query, query.isGrouped() ? found.count() : written);
-        noteHow(moment, gaps, found.index(), examined);
+        printSearchNotes(snapshot, gaps, found.index(), examined);
         if (more && limit == null) {
             out().flush();
             messages().note("there are more rows; --limit 0 shows all of them");
@@ -296,10 +309,10 @@ public final class FindCommand extends RecordsCommand {
         return ExitCode.DONE;
     }
 
-    private void noteHow(StoreSnapshot moment, GapWarnings gaps, @Nullable String index, long examined)
+    private void printSearchNotes(StoreSnapshot snapshot, GapWarnings gaps, @Nullable String index, long examined)
             throws IOException {
         out().flush();
-        boolean checked = gaps.complete(moment, session().cancellation()::check);
+        boolean checked = gaps.complete(snapshot, session().cancellation()::check);
         gaps.print(messages());
         if (session().streams().errIsTerminal()) {
             messages()

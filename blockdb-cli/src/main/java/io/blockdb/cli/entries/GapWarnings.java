@@ -16,36 +16,40 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Warns of the entries in which a search could not read a field, and of sums that mix currencies.
+ * Collects and prints a search's warnings: about fields that were missing or unreadable in some entries (called gaps
+ * here), and about sums that mix currencies.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class GapWarnings {
-    /** A table of up to this many entries is read once more, if no page has seen all of it. */
+    /** The most entries that {@link #complete} reads in an extra full scan to get exact counts for the warnings. */
     private static final long CHECKED_MAX = 10_000;
 
     private final Query query;
 
-    /** Pages may read the same entries. So their counts are not added, and each field keeps its worst page. */
+    /**
+     * For each field, the missing and unreadable counts of the worst page. Counts are not added up, because several
+     * pages may read the same entries.
+     */
     private final Map<String, Gap> gaps = new LinkedHashMap<>();
 
-    /** For each field, the number of pages in which no entry had it. */
+    /** For each field, the number of pages in which no entry had that field. */
     private final Map<String, Integer> unknown = new HashMap<>();
 
-    /** The currencies of the first group that has several. */
+    /** The currency values, by field, of the first group that mixes currencies; empty if no group does. */
     private Map<String, List<String>> currencies = Map.of();
 
     private int pages;
 
-    /** Whether the gaps are those of the whole table. */
-    private boolean whole;
+    /** Whether the counts of missing and unreadable fields cover the whole table. */
+    private boolean coversWholeTable;
 
     GapWarnings(Query query) {
         this.query = query;
     }
 
     void add(SearchResultPage page) {
-        whole |= page.index() == null
+        coversWholeTable |= page.index() == null
                 && (query.isGrouped() || !query.order().isBlank() || (pages == 0 && page.next() == null));
         pages += page.examined() > 0 ? 1 : 0;
         page.groups().forEach(group -> currencies = currencies.isEmpty() ? group.mixedCurrencies() : currencies);
@@ -59,23 +63,26 @@ final class GapWarnings {
         return a.unreadable() != b.unreadable() ? a.unreadable() > b.unreadable() : a.missing() > b.missing();
     }
 
-    /** Counts the gaps of the whole table, if that is missing and quick. Returns whether they are known now. */
-    boolean complete(StoreSnapshot moment, Runnable goingOn) throws IOException {
-        // A page from a server does not say which of the chosen fields are unknown.
-        if (query.fields().isEmpty() && (whole || (query.where() + query.order()).isBlank())) {
+    /**
+     * Recounts the missing and unreadable fields with a full table scan, if the search did not cover the whole table
+     * and the table is small. Returns whether the counts are now complete.
+     */
+    boolean complete(StoreSnapshot snapshot, Runnable cancellationCheck) throws IOException {
+        // Always rescan with --fields, because a server's pages do not report which selected fields exist in no entry.
+        if (query.fields().isEmpty() && (coversWholeTable || (query.where() + query.order()).isBlank())) {
             return true;
         }
         try {
             Query all = query.counting().withoutIndex().scanMax(Math.min(CHECKED_MAX, query.scanMax()));
-            SearchResultPage counted = moment.find(all, EntryDetail.KEY, goingOn);
+            SearchResultPage counted = snapshot.find(all, EntryDetail.KEY, cancellationCheck);
             gaps.clear();
             unknown.clear();
             pages = 0;
             add(counted);
-            whole = true;
+            coversWholeTable = true;
             return true;
         } catch (IllegalArgumentException e) {
-            return whole; // The table is too large, or the server is of a release that counts no gaps.
+            return coversWholeTable; // The table is too large, or the server is too old to count gaps.
         }
     }
 
@@ -87,33 +94,37 @@ final class GapWarnings {
             warn(
                     messages,
                     gap,
-                    !nowhere ? null : whole ? "entry" : "entry that was read",
-                    count -> (whole ? "" : "at least ") + CountFormat.format(count, "entry"));
+                    !nowhere ? null : coversWholeTable ? "entry" : "entry that was read",
+                    count -> (coversWholeTable ? "" : "at least ") + CountFormat.format(count, "entry"));
         }
     }
 
     /**
-     * @param none null, unless none of these things has the field
-     * @param counted words for a number of them
+     * Prints the warnings for one field that was missing or unreadable.
+     *
+     * @param absentFrom if the field exists in nothing that was searched, a noun for those items, such as "entry";
+     *     otherwise null
+     * @param formatCount formats a number of those items, such as "3 entries"
      */
-    static void warn(ErrorOutput messages, Gap gap, @Nullable String none, LongFunction<String> counted) {
+    static void warn(ErrorOutput messages, Gap gap, @Nullable String absentFrom, LongFunction<String> formatCount) {
         if (gap.field().equals("*")) {
-            messages.warning("* found no field to search in " + counted.apply(gap.missing()) + ", such as '" + gap.key()
-                    + "': it may be erased, withheld or not a JSON object");
+            messages.warning("* found no field to search in " + formatCount.apply(gap.missing()) + ", such as '"
+                    + gap.key() + "': it may be erased, withheld or not a JSON object");
             return;
         }
-        if (none != null) {
-            messages.warning("no " + none + " has the field " + gap.field()
+        if (absentFrom != null) {
+            messages.warning("no " + absentFrom + " has the field " + gap.field()
                     + (gap.nearest() == null ? "" : " (did you mean " + gap.nearest() + "?)"));
             return;
         }
         String example = ", such as '" + gap.key() + "'";
         if (gap.unreadable() > 0) {
-            messages.warning(gap.field() + " has an incompatible type or format in " + counted.apply(gap.unreadable())
-                    + "; for example, key '" + gap.key() + "' has the value " + gap.value() + hint(gap));
+            messages.warning(
+                    gap.field() + " has an incompatible type or format in " + formatCount.apply(gap.unreadable())
+                            + "; for example, key '" + gap.key() + "' has the value " + gap.value() + hint(gap));
         }
         if (gap.missing() > 0) {
-            messages.warning(gap.field() + " is missing in " + counted.apply(gap.missing())
+            messages.warning(gap.field() + " is missing in " + formatCount.apply(gap.missing())
                     + (gap.unreadable() > 0 ? "" : example));
         }
     }

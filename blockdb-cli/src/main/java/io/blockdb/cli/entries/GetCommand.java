@@ -161,7 +161,10 @@ public final class GetCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    /** Compares a file, if one was given, and says the result. */
+    /**
+     * Compares a stored value with the digest of the {@code --digest-of} file, prints the outcome, and returns true on
+     * a mismatch. Returns false if no file was given.
+     */
     private boolean differs(@Nullable FileDigest digest, byte[] value) {
         if (digest == null) {
             return false;
@@ -216,7 +219,10 @@ public final class GetCommand extends BaseCommand {
         return value == null ? ExitCode.NO : ExitCode.DONE;
     }
 
-    /** The entry of a receipt. No receipt shows the name of its author. */
+    /**
+     * Converts a verified receipt to an entry for printing. Receipts contain only the author's id, so for JSON output
+     * the name is looked up separately, without proof.
+     */
     private Entry entry(ProvedReceipt receipt, OutputFormat format) throws IOException {
         ProvedEntry entry = receipt.entry();
         Entry.Author named = format != OutputFormat.JSON || entry.author().isEmpty()
@@ -272,16 +278,16 @@ public final class GetCommand extends BaseCommand {
     private void print(Entry found, byte[] value, OutputFormat format) throws IOException {
         if (format == OutputFormat.JSON) {
             Revision revision = found.revision();
-            BlockRef place = found.place();
+            BlockRef block = found.place();
             @Nullable
             Object[] cells = {
                 revision.key(),
                 value,
                 revision.table().toString(),
                 revision.sequence() < 0 ? null : revision.sequence(),
-                place == null ? null : place.height(),
-                place == null ? null : place.blockHash().toString(),
-                place == null ? null : place.timestamp(),
+                block == null ? null : block.height(),
+                block == null ? null : block.blockHash().toString(),
+                block == null ? null : block.timestamp(),
                 revision.expiresAt() == 0 ? null : revision.expiresAt()
             };
             boolean named = AuthorColumns.isNamed(found);

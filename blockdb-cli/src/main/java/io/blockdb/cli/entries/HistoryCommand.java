@@ -64,8 +64,11 @@ public final class HistoryCommand extends RecordsCommand {
             Column.time("expires_at", ""),
             Column.bytes("value", "VALUE"));
 
-    /** A table shows the author before the value, in the place of a column that it leaves out. */
-    private static final int SHOWN_AUTHOR = 5;
+    /**
+     * The index of the author's column in table output, just before the value. It replaces {@code expires_at}, which
+     * tables do not show.
+     */
+    private static final int AUTHOR_COLUMN = 5;
 
     @Mixin
     private KeyArgument key;
@@ -152,14 +155,14 @@ public final class HistoryCommand extends RecordsCommand {
         boolean shown = named && format == OutputFormat.TABLE;
         List<Column> columns = new ArrayList<>(named ? AuthorColumns.after(COLUMNS) : COLUMNS);
         if (shown) {
-            columns.set(SHOWN_AUTHOR, Column.text("author", "AUTHOR"));
+            columns.set(AUTHOR_COLUMN, Column.text("author", "AUTHOR"));
         }
         try (Rows rows = Rows.of(format, session(), columns)) {
             for (Entry found : revisions) {
                 Revision revision = found.revision();
-                BlockRef place = found.requirePlace();
-                if ((from != null && place.timestamp() < from.micros())
-                        || (to != null && place.timestamp() >= to.micros())) {
+                BlockRef block = found.requirePlace();
+                if ((from != null && block.timestamp() < from.micros())
+                        || (to != null && block.timestamp() >= to.micros())) {
                     continue;
                 }
                 boolean expired = revision.expiresAt() != 0 && revision.expiresAt() <= now;
@@ -168,14 +171,14 @@ public final class HistoryCommand extends RecordsCommand {
                 Object[] cells = {
                     revision.key(),
                     revision.sequence(),
-                    place.height(),
-                    place.timestamp(),
+                    block.height(),
+                    block.timestamp(),
                     expired && revision.state() == Revision.State.PRESENT ? "expired" : state,
                     revision.expiresAt() == 0 ? null : revision.expiresAt(),
                     RevisionState.value(revision, format)
                 };
                 if (shown) {
-                    cells[SHOWN_AUTHOR] = AuthorColumns.text(found);
+                    cells[AUTHOR_COLUMN] = AuthorColumns.text(found);
                 }
                 rows.add(named ? AuthorColumns.after(cells, found) : cells);
             }

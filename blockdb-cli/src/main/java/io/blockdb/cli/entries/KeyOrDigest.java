@@ -12,7 +12,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** A KEY for which the digest of a file can stand. */
+/**
+ * The mixin for an argument KEY that may be omitted with {@code --digest-of}. The key is then the file's SHA-256
+ * digest.
+ */
 final class KeyOrDigest extends EncodedKey {
     @Parameters(
             index = "0",
@@ -27,7 +30,10 @@ final class KeyOrDigest extends EncodedKey {
     @Spec(Spec.Target.MIXEE)
     private CommandSpec command;
 
-    /** Reads the file of {@code --digest-of}, if there is one. Called before the key is used. */
+    /**
+     * Hashes the file of {@code --digest-of}, and returns its digest, or null without that option. Call this before
+     * reading the key, because the digest is the default for KEY.
+     */
     @Nullable
     FileDigest digest(boolean base64) throws IOException {
         if (file.given() && (base64 || (written == null && exact()))) {

@@ -53,7 +53,7 @@ import picocli.CommandLine.Option;
             "  blockdb-cli log --table payments --kind deleted,erased"
         })
 public final class LogCommand extends BaseCommand {
-    private static final int LIMIT_FOR_PEOPLE = 50;
+    private static final int DEFAULT_TABLE_LIMIT = 50;
 
     @Option(
             names = {"-t", "--table"},
@@ -104,8 +104,11 @@ public final class LogCommand extends BaseCommand {
             description = "Continue from the cursor printed by a previous run of the same command.")
     private @Nullable String cursor;
 
-    /** The cursor behind what was printed. Ctrl-C reads it in another thread. */
-    private volatile @Nullable String resume;
+    /**
+     * The pagination cursor after the last printed entry; null if there is nothing to resume. A shutdown hook reads it
+     * after Ctrl-C.
+     */
+    private volatile @Nullable String resumeCursor;
 
     @Override
     protected List<OutputFormat> formats() {
@@ -120,9 +123,9 @@ public final class LogCommand extends BaseCommand {
         TableName only = table == null ? null : TableNames.parse(table);
         DiffQuery filter = changes.query(TableName.DEFAULT);
         List<String> fields = Objects.requireNonNullElse(changes.fields(format(), filter), List.of());
-        Thread atExit = new Thread(this::printResume);
-        resume = null;
-        Runtime.getRuntime().addShutdownHook(atExit);
+        Thread shutdownHook = new Thread(this::printResume);
+        resumeCursor = null;
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
         try {
             ActivityQuery query = ActivityQuery.of(only, filter)
                     .reference(reference)
@@ -133,13 +136,13 @@ public final class LogCommand extends BaseCommand {
         } catch (IllegalArgumentException e) {
             throw new UsageException(String.valueOf(e.getMessage()));
         } finally {
-            Runtime.getRuntime().removeShutdownHook(atExit);
+            Runtime.getRuntime().removeShutdownHook(shutdownHook);
             printResume();
         }
     }
 
     private void printResume() {
-        String next = resume;
+        String next = resumeCursor;
         if (next != null) {
             messages().note("older entries were not searched: to continue, repeat the command with --cursor " + next);
         }
@@ -149,7 +152,7 @@ public final class LogCommand extends BaseCommand {
             throws IOException {
         AsOf start = period.start(messages());
         StoreSnapshot now = db.now();
-        long wanted = limit != null ? limit : format() == OutputFormat.TABLE ? LIMIT_FOR_PEOPLE : Long.MAX_VALUE;
+        long wanted = limit != null ? limit : format() == OutputFormat.TABLE ? DEFAULT_TABLE_LIMIT : Long.MAX_VALUE;
         long found = 0;
         long examined = 0;
         long hidden = 0;
@@ -175,7 +178,7 @@ public final class LogCommand extends BaseCommand {
                 next = result.cursor();
                 notes = result.notes().with(notes.warnings());
                 if (printer.flush()) {
-                    resume = next;
+                    resumeCursor = next;
                 }
                 found += page.rows().size();
                 examined += page.examined();
@@ -188,7 +191,7 @@ public final class LogCommand extends BaseCommand {
             UnknownTable.refuse(db, only);
         }
         printer.end();
-        resume = next;
+        resumeCursor = next;
         if (hidden > 0) {
             messages()
                     .note("left out " + CountFormat.format(hidden, "entry")

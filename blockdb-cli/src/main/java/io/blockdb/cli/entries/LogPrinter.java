@@ -18,9 +18,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prints entries of activity.
+ * Prints the entries of the command {@code log}, as text, JSON or CSV.
  *
- * <p>Threading: one thread; used once.
+ * <p>Threading: not thread-safe. An instance prints one result.
  */
 final class LogPrinter {
     private static final List<Column> COLUMNS = List.of(
@@ -41,24 +41,31 @@ final class LogPrinter {
             new Column("fields", "", Column.Kind.OBJECT),
             Column.text("description", ""));
 
-    private final ChangeFormat shown;
+    private final ChangeFormat formatter;
 
-    /** Whether CSV has a column for descriptions. A list of only records needs none. */
+    /**
+     * Whether CSV output has the column {@code description}. Only administrative entries have a description, so the
+     * scope {@code records} omits it.
+     */
     private final boolean describes;
 
     private final @Nullable FieldCsv csv;
     private final @Nullable Rows json;
 
-    /** @param fields those with columns in CSV; empty for all */
+    /**
+     * Creates a printer for one result.
+     *
+     * @param fields the JSON fields that get their own CSV columns; empty for all fields
+     */
     LogPrinter(CliSession session, OutputFormat format, ActivityQuery query, List<String> fields) {
-        this.shown = new ChangeFormat(session, !query.keysOnly(), true);
+        this.formatter = new ChangeFormat(session, !query.keysOnly(), true);
         this.describes = query.scope() != ActivityQuery.Scope.RECORDS;
         List<String> leading =
                 new ArrayList<>(List.of("table", "ledger_id", "sequence_number", "before_sequence", "reason"));
         if (describes) {
             leading.add("description");
         }
-        this.csv = format == OutputFormat.CSV ? new FieldCsv(shown, leading, fields) : null;
+        this.csv = format == OutputFormat.CSV ? new FieldCsv(formatter, leading, fields) : null;
         this.json = csv != null || format == OutputFormat.TABLE ? null : Rows.of(format, session, COLUMNS);
     }
 
@@ -86,15 +93,15 @@ final class LogPrinter {
                     names.get(row.event().author()),
                     change.kind().toString(),
                     change.key(),
-                    shown.bytes(change.before()),
-                    shown.bytes(change.after()),
-                    shown.state(change.before()),
-                    shown.stateAfter(change),
-                    shown.fields(change, OutputFormat.JSON),
+                    formatter.bytes(change.before()),
+                    formatter.bytes(change.after()),
+                    formatter.state(change.before()),
+                    formatter.stateAfter(change),
+                    formatter.fields(change, OutputFormat.JSON),
                     entry.description());
         } else if (entry.description() != null) {
-            Output out = shown.session().out();
-            out.line(shown.session().style().strong(Text.printable(entry.description())));
+            Output out = formatter.session().out();
+            out.line(formatter.session().style().strong(Text.printable(entry.description())));
             out.line("@@ " + Text.printable(ChangeFormat.sentence(row.event(), names)));
             out.line("");
         } else if (change.kind() == RecordChange.Kind.ERASED) {
@@ -105,29 +112,32 @@ final class LogPrinter {
                     row.sequence(),
                     row.event().timestamp(),
                     row.event().author());
-            Output out = shown.session().out();
-            out.line(shown.session().style().strong(heading));
+            Output out = formatter.session().out();
+            out.line(formatter.session().style().strong(heading));
             out.line("@@ " + Text.printable(ChangeFormat.sentence(erasure, names)));
             out.line(" (the value of entry " + before + "; " + reason + ")");
             out.line("");
         } else {
-            shown.print(heading, change, names, sequence -> null);
+            formatter.print(heading, change, names, sequence -> null);
         }
     }
 
-    /** Returns whether all entries so far have reached the output. */
+    /**
+     * Flushes standard output, and returns whether all added entries have been written. CSV output may still be
+     * buffering them.
+     */
     boolean flush() throws IOException {
-        shown.session().out().flush();
+        formatter.session().out().flush();
         return csv == null || !csv.isBehind();
     }
 
-    /** Completes the output. */
+    /** Writes any buffered entries, finishes the output, and flushes it. */
     void end() throws IOException {
         if (csv != null) {
             csv.end();
         } else if (json != null) {
             json.close();
         }
-        shown.session().out().flush();
+        formatter.session().out().flush();
     }
 }

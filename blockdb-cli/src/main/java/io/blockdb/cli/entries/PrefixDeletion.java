@@ -35,9 +35,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Deletes all keys of a versioned table with a prefix: the keys that existed when the user was shown their number.
+ * Implements {@code delete --prefix}: deletes, in batches, the keys of a versioned table that have a prefix. It deletes
+ * only keys of the snapshot in which they were counted for the user's confirmation.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 public final class PrefixDeletion {
     private static final int BATCH_KEYS = 1000;
@@ -54,7 +55,7 @@ public final class PrefixDeletion {
     private long deleted;
     private boolean uncommitted;
 
-    /** What will be deleted: the number of keys, as of a moment. */
+    /** The snapshot whose keys will be deleted, and the number of matching keys in it. */
     private record Plan(Cut cut, long keys) {}
 
     public PrefixDeletion(CliSession session, TableName table, byte[] prefix, Author onBehalfOf) {
@@ -147,39 +148,42 @@ public final class PrefixDeletion {
     }
 
     /**
-     * Deletes the keys that still exist and returns how many they were. Others may have deleted some in the meantime.
+     * Deletes those of the given keys that still exist, in one batch, and returns their number. If another client has
+     * deleted some of them meanwhile, the batch is retried without these.
      */
     private long delete(Database db, List<byte[]> keys) throws IOException {
-        List<byte[]> left = keys;
-        while (!left.isEmpty()) {
+        List<byte[]> remaining = keys;
+        while (!remaining.isEmpty()) {
             WriteBatch batch = new WriteBatch().onBehalfOf(onBehalfOf);
-            left.forEach(key -> batch.delete(table, key));
+            remaining.forEach(key -> batch.delete(table, key));
             try {
                 uncommitted = db.write(batch).height() < 0;
-                return left.size();
+                return remaining.size();
             } catch (RefusedException e) {
                 if (e.reason() != RefusedException.Reason.KEY_ABSENT) {
                     throw e;
                 }
-                List<byte[]> there = stillThere(db, left);
-                if (there.size() == left.size()) {
+                List<byte[]> existing = existingKeys(db, remaining);
+                if (existing.size() == remaining.size()) {
                     throw e;
                 }
-                left = there;
+                remaining = existing;
             }
         }
         return 0;
     }
 
-    private List<byte[]> stillThere(Database db, List<byte[]> keys) throws IOException {
+    private List<byte[]> existingKeys(Database db, List<byte[]> keys) throws IOException {
         byte[] last = keys.get(keys.size() - 1);
         KeyRange around = KeyRange.between(keys.get(0), Arrays.copyOf(last, last.length + 1));
-        Set<ByteBuffer> there = new HashSet<>();
+        Set<ByteBuffer> existing = new HashSet<>();
         try (ScanCursor entries = db.now().scan(StoreScan.of(table, around, EntryDetail.KEY))) {
             while (entries.next()) {
-                there.add(ByteBuffer.wrap(entries.key()));
+                existing.add(ByteBuffer.wrap(entries.key()));
             }
         }
-        return keys.stream().filter(key -> there.contains(ByteBuffer.wrap(key))).toList();
+        return keys.stream()
+                .filter(key -> existing.contains(ByteBuffer.wrap(key)))
+                .toList();
     }
 }

@@ -111,7 +111,12 @@ public final class PutCommand extends SentenceCommand {
             description = "Write the entry's receipt (inclusion proof) to this file.")
     private @Nullable Path receiptFile;
 
-    /** A stored entry, with its receipt or the reason why there is none. */
+    /**
+     * The outcome of a successful put.
+     *
+     * @param receipt the entry's receipt; null if none was requested, or it could not be obtained
+     * @param unproved the error that prevented obtaining the receipt, or null
+     */
     private record PutResult(
             Commit commit,
             @Nullable Receipt receipt,
@@ -146,7 +151,8 @@ public final class PutCommand extends SentenceCommand {
                 try {
                     return store(db, batch(name, keyBytes, valueBytes, expiresAt), name, keyBytes);
                 } catch (DuplicateKeyException e) {
-                    // The file may have had another name. The same value again gives the first commit.
+                    // The same file may be recorded under another file name. Repeating the put with the stored value
+                    // returns the original commit.
                     Entry first = digest == null ? null : db.now().get(name, keyBytes, EntryDetail.VALUE);
                     byte[] recorded = first == null ? null : first.revision().value();
                     if (digest == null || recorded == null || !digest.matches(recorded)) {

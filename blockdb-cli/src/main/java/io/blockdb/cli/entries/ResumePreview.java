@@ -13,17 +13,20 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** What an admin must know before {@code erase --resume}: what may be lost, what is due, and which holds stand. */
+/**
+ * Prints what an admin should review before {@code erase --resume}: why age-based erasure is paused, how many values
+ * are due, and which legal holds are active.
+ */
 final class ResumePreview {
     private ResumePreview() {}
 
-    /** Returns whether the erasure waits. Prints nothing if it does not. */
+    /** Prints the preview if age-based erasure is paused, and returns whether it is. */
     static boolean print(Database db, ErrorOutput messages) throws IOException {
-        List<String> breaks = db.maintenance().resumeErasure(true, "");
-        if (breaks.isEmpty()) {
+        List<String> pauseReasons = db.maintenance().resumeErasure(true, "");
+        if (pauseReasons.isEmpty()) {
             return false;
         }
-        breaks.forEach(sentence -> messages.line(Text.printable(sentence)));
+        pauseReasons.forEach(sentence -> messages.line(Text.printable(sentence)));
         StoreSnapshot now = db.now();
         List<Hold> holds = now.holds();
         for (var table : now.tables(false)) {

@@ -105,7 +105,9 @@ public final class ScanCommand extends RecordsCommand {
     @Mixin
     private ProvedOptions proved;
 
-    /** {@code --count} prints a plain number, which scripts can use directly. */
+    /**
+     * Makes a plain number the default output of {@code --count}, even in a pipe, so that scripts can use it directly.
+     */
     @Override
     protected OutputFormat usualFormat() {
         return count ? OutputFormat.TABLE : super.usualFormat();
@@ -129,9 +131,9 @@ public final class ScanCommand extends RecordsCommand {
             }
             return count(name, range, format);
         }
-        long most = limit == null ? (terminal ? TERMINAL_LIMIT : 0) : limit;
+        long maxRows = limit == null ? (terminal ? TERMINAL_LIMIT : 0) : limit;
         return database().reading(db -> {
-            boolean none = scan(db, name, range, format, most == 0 ? Long.MAX_VALUE : most);
+            boolean none = scan(db, name, range, format, maxRows == 0 ? Long.MAX_VALUE : maxRows);
             messages().notes(db.notes().ofRange(name, sinceExpired.point(at), range));
             if (none) {
                 UnknownTable.note(db, name, messages());
@@ -194,21 +196,21 @@ public final class ScanCommand extends RecordsCommand {
         }
     }
 
-    /** Writes the rows. Returns true if there were none. */
-    private boolean scan(Database db, TableName name, KeyRange range, OutputFormat format, long most)
+    /** Scans a key range, and prints at most {@code maxRows} rows. Returns true if there were none. */
+    private boolean scan(Database db, TableName name, KeyRange range, OutputFormat format, long maxRows)
             throws IOException {
         SingleShardGuard.note(db, name, messages());
-        StoreSnapshot moment = AtOption.of(db, sinceExpired.with(at));
+        StoreSnapshot snapshot = AtOption.of(db, sinceExpired.with(at));
         StoreScan scan = new StoreScan(
                 name, range, keysOnly ? EntryDetail.KEY : EntryDetail.VALUE, reverse, false, StoreScan.MANY);
         long written = 0;
         boolean more;
-        try (ScanCursor entries = moment.scan(scan);
+        try (ScanCursor entries = snapshot.scan(scan);
                 Rows rows = Rows.of(format, session(), keysOnly ? KEYS : COLUMNS)) {
             more = entries.next();
-            while (more && written < most) {
+            while (more && written < maxRows) {
                 if (keysOnly) {
-                    rows.add(entries.key(), name.toString(), written(entries.sequence()));
+                    rows.add(entries.key(), name.toString(), sequenceOrNull(entries.sequence()));
                 } else {
                     row(rows, name, entries.entry().revision(), format);
                 }
@@ -228,12 +230,12 @@ public final class ScanCommand extends RecordsCommand {
                 revision.key(),
                 RevisionState.value(revision, format),
                 name.toString(),
-                written(revision.sequence()),
+                sequenceOrNull(revision.sequence()),
                 RevisionState.name(revision));
     }
 
-    /** The sequence, or null if the entry is one of the open transaction. */
-    private static @Nullable Long written(long sequence) {
+    /** Returns the sequence, or null for an uncommitted write of the open transaction, which has none yet. */
+    private static @Nullable Long sequenceOrNull(long sequence) {
         return sequence < 0 ? null : sequence;
     }
 }

@@ -15,9 +15,12 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Where a VALUE comes from: an argument, standard input, or a file. */
+/** The mixin that reads the value for {@code put}: from the argument VALUE, standard input or a file. */
 final class ValueArgument {
-    /** The largest encoded value that is read: hex doubles the size, and the rest leaves room for white space. */
+    /**
+     * The maximum size of a hex or base64 value, in bytes. Hex doubles a value's size, and the third share allows for
+     * whitespace.
+     */
     private static final int ENCODED_MAX = 3 * WriteLimits.VALUE_BYTES;
 
     @Option(names = "--file", paramLabel = "FILE", description = "Read the value from a file, byte for byte.")
@@ -35,9 +38,9 @@ final class ValueArgument {
     }
 
     /**
-     * The value's bytes.
+     * Reads and decodes the value.
      *
-     * @param written the argument, or null if there is none
+     * @param written the argument VALUE, or null if it is not given
      * @param base64 whether {@code --base64} was given
      */
     byte[] bytes(CliSession session, @Nullable String written, boolean base64) throws IOException {
@@ -49,7 +52,7 @@ final class ValueArgument {
         }
         Encoding chosen = base64 ? Encoding.BASE64 : encoding;
         if (file != null) {
-            // Buffered: on JDK 17 a FileInputStream asks a pipe for its length and fails.
+            // Use a buffered stream, because on JDK 17 a plain FileInputStream queries a pipe's length and fails.
             try (InputStream in = new BufferedInputStream(new FileInputStream(file.toString()))) {
                 return decode("the content of " + file, in, chosen);
             }
@@ -80,7 +83,7 @@ final class ValueArgument {
         if (encoding == null || !digits) {
             return bytes;
         }
-        // Programs that write base64 or hex may break the lines.
+        // Strip whitespace, because programs that output base64 or hex may wrap their lines.
         String written = new String(bytes, StandardCharsets.ISO_8859_1).replaceAll("[ \\t\\r\\n]", "");
         return WriteLimits.value(encoding.decode(what, written));
     }

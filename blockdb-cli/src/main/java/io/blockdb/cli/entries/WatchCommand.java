@@ -84,18 +84,21 @@ public final class WatchCommand extends RecordsCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        Function<@Nullable String, ApiRequest> asked = asked();
+        Function<@Nullable String, ApiRequest> requestFactory = requestFactory();
         try (RemoteWatch watch = RemoteDatabaseProvider.required(root(), "watch")
-                        .watch(asked, session().cancellation()::pause);
+                        .watch(requestFactory, session().cancellation()::pause);
                 Printer printer = new Printer(format)) {
-            for (long told = 0; count == null || told < count; told++) {
+            for (long printed = 0; count == null || printed < count; printed++) {
                 printer.print(watch.next(messages()::note));
             }
         }
         return ExitCode.DONE;
     }
 
-    /** The first entry decides whether there is a column for the ledger. */
+    /**
+     * Prints the entries of a change stream, and flushes after each. It adds a ledger column if the first entry has a
+     * ledger id.
+     */
     private final class Printer implements AutoCloseable {
         private final OutputFormat format;
         private @Nullable Rows rows;
@@ -114,14 +117,14 @@ public final class WatchCommand extends RecordsCommand {
             out().flush();
         }
 
-        /** CSV has its first line also without entries. */
+        /** Finishes the output. CSV gets its header line even if there were no entries. */
         @Override
         public void close() throws IOException {
             (rows == null ? rows(format, false) : rows).close();
         }
     }
 
-    private Function<@Nullable String, ApiRequest> asked() {
+    private Function<@Nullable String, ApiRequest> requestFactory() {
         if (key != null && prefix != null) {
             throw new UsageException("KEY and --prefix exclude each other");
         }
@@ -139,14 +142,17 @@ public final class WatchCommand extends RecordsCommand {
             throw new UsageException(
                     "a table called * cannot be watched alone, because * means all tables; see --all-tables");
         }
-        Encoding written = encoding == null ? Encoding.TEXT : encoding;
-        byte[] one = key == null ? null : WriteLimits.key(written.decode("KEY", key));
-        byte[] begin = prefix == null ? null : written.decode("--prefix", prefix);
+        Encoding keyEncoding = encoding == null ? Encoding.TEXT : encoding;
+        byte[] keyBytes = key == null ? null : WriteLimits.key(keyEncoding.decode("KEY", key));
+        byte[] prefixBytes = prefix == null ? null : keyEncoding.decode("--prefix", prefix);
         String watched = allTables ? ALL_TABLES : name.toString();
-        return lastId -> EntryCalls.watch(watched, one, begin, ledger, from, values, lastId);
+        return lastId -> EntryCalls.watch(watched, keyBytes, prefixBytes, ledger, from, values, lastId);
     }
 
-    /** Rows that are written as soon as they are added. */
+    /**
+     * Returns a writer that outputs each row as soon as it is added. JSON therefore becomes JSON lines, and tables have
+     * fixed column widths.
+     */
     private Rows rows(OutputFormat format, boolean ledgers) {
         List<Column> columns = new ArrayList<>();
         columns.add(Column.number("sequence_number", "SEQUENCE"));

@@ -45,41 +45,50 @@ import org.bouncycastle.asn1.x509.V3TBSCertificateGenerator;
 import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
 
 /**
- * Issues the TLS certificates of one database. Clients trust the authority, so a renewed certificate or a new member
- * changes nothing for them.
+ * A private certificate authority (CA) that issues the TLS certificates for one database's servers. Clients trust the
+ * CA, so they need no change when a certificate is renewed or a member is added.
  */
 record CertificateAuthority(CertifiedKey root) {
-    /** Apple's systems refuse a server's certificate that lasts over 825 days, also from a private authority. */
+    /**
+     * The validity of a server certificate. Apple's systems reject one that is valid for more than 825 days, even from
+     * a private CA.
+     */
     static final Duration SERVER_LIFETIME = Duration.ofDays(2 * 365);
 
-    private static final Duration OWN_LIFETIME = Duration.ofDays(30 * 365);
+    private static final Duration CA_LIFETIME = Duration.ofDays(30 * 365);
 
-    /** A certificate begins this early, for clients whose clocks are behind. */
+    /** How far a certificate's validity is backdated, to allow for clients whose clocks are behind. */
     private static final Duration BACKDATING = Duration.ofDays(1);
 
     private static final AlgorithmIdentifier SIGNATURE = new AlgorithmIdentifier(X9ObjectIdentifiers.ecdsa_with_SHA256);
     private static final int SERIAL_BITS = 128;
     private static final int KEY_ID_BYTES = 20;
 
-    /** Makes a new authority. */
+    /** Creates a CA with a new key pair and a self-signed root certificate. */
     static CertificateAuthority create(Instant now) throws IOException, GeneralSecurityException {
         KeyPair keys = newKeys();
         ExtensionsGenerator extensions = new ExtensionsGenerator();
         extensions.addExtension(Extension.basicConstraints, true, new BasicConstraints(0));
         extensions.addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
         TBSCertificate content =
-                content(name(keys.getPublic()), keys.getPublic(), keys.getPublic(), extensions, now, OWN_LIFETIME);
+                content(name(keys.getPublic()), keys.getPublic(), keys.getPublic(), extensions, now, CA_LIFETIME);
         return new CertificateAuthority(new CertifiedKey(sign(content, keys.getPrivate()), keys.getPrivate()));
     }
 
-    /** Whether {@link #create} has made the root. With any other, {@link #issue} would name the wrong issuer. */
+    /**
+     * Returns whether the root certificate has the subject name that {@link #create} derives from its key. For any
+     * other root, {@link #issue} would name the wrong issuer.
+     */
     boolean isOurs() throws GeneralSecurityException {
         X500Name subject =
                 Certificate.getInstance(root.certificate().getEncoded()).getSubject();
         return subject.equals(name(root.certificate().getPublicKey()));
     }
 
-    /** Makes a server's key and certificate. That also names the loopback, for programs on the server's machine. */
+    /**
+     * Creates a server's key and certificate. Besides the given hosts, the certificate is valid for localhost and
+     * 127.0.0.1, for programs on the server's machine.
+     */
     CertifiedKey issue(List<Host> hosts, Instant now) throws IOException, GeneralSecurityException {
         GeneralName[] names = Stream.concat(hosts.stream(), Stream.of(Host.LOCALHOST, Host.LOOPBACK))
                 .map(Host::inCertificate)
@@ -105,7 +114,7 @@ record CertificateAuthority(CertifiedKey root) {
             Instant now,
             Duration lifetime)
             throws IOException, GeneralSecurityException {
-        // Strict clients, such as Python 3.13, require both identifiers.
+        // Strict clients, such as Python 3.13, require both key identifiers.
         extensions.addExtension(Extension.subjectKeyIdentifier, false, new SubjectKeyIdentifier(keyId(key)));
         extensions.addExtension(Extension.authorityKeyIdentifier, false, new AuthorityKeyIdentifier(keyId(issuer)));
         V3TBSCertificateGenerator content = new V3TBSCertificateGenerator();
@@ -130,7 +139,10 @@ record CertificateAuthority(CertifiedKey root) {
                 .generateCertificate(new ByteArrayInputStream(signed.getEncoded(ASN1Encoding.DER)));
     }
 
-    /** Each authority has another name, so that a client can trust those of several databases. */
+    /**
+     * Derives a CA's name from its public key. The name is thus unique, so that a client can trust the CAs of several
+     * databases.
+     */
     private static X500Name name(PublicKey authority) throws GeneralSecurityException {
         return new X500Name("CN=BlockDB authority " + HexFormat.of().formatHex(keyId(authority), 0, Long.BYTES));
     }
@@ -139,7 +151,7 @@ record CertificateAuthority(CertifiedKey root) {
         return Arrays.copyOf(MessageDigest.getInstance("SHA-256").digest(key.getEncoded()), KEY_ID_BYTES);
     }
 
-    /** P-256, because browsers accept no Ed25519 in certificates. */
+    /** Generates a P-256 key pair. Ed25519 is not used, because browsers do not accept it in certificates. */
     private static KeyPair newKeys() throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(new ECGenParameterSpec("secp256r1"));

@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A certificate with its private key. */
 record CertifiedKey(X509Certificate certificate, PrivateKey key) {
-    /** The server takes the password of an encrypted key from the same variable. */
+    /** The environment variable with the password of an encrypted private key. The server reads the same variable. */
     static final String PASSWORD_VARIABLE = "BLOCKDB_TLS_KEY_PASSWORD";
 
-    /** Reads both files as the server does, which also checks that they belong together. */
+    /** Reads a certificate and its private key from PEM files, as the server does, and checks that they match. */
     static CertifiedKey read(Path certificateFile, Path keyFile, @Nullable String password) throws IOException {
         X509Certificate first = PemFile.read(certificateFile).certificates().get(0);
         String unlock = "set " + PASSWORD_VARIABLE + " to its password";

@@ -16,15 +16,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The database that {@code --database} names. {@code init} only reads it, and links to it. So no failure of
- * {@code init} can harm it, and its server may still run.
+ * The existing database that {@code init --database} names. {@code init} only reads it and links to it, so a failure of
+ * {@code init} cannot harm it, and its server may keep running.
  *
- * @param directory an absolute path without links
- * @param keys all keys of its ledger
- * @param stolen the ends of the stolen ones, by their ids
- * @param privateKeys those that are in the directory
- * @param admin the name of the admin whose token belongs in {@code keep}
- * @param hasAdmin whether that admin exists already
+ * @param directory the data directory, as an absolute path without symbolic links
+ * @param keys all public keys of the ledger
+ * @param stolen for each compromised key, by key id, the point at which its validity ends
+ * @param privateKeys the private keys that are stored in the data directory
+ * @param admin the name of the admin whose token is to be stored in {@code keep/}
+ * @param hasAdmin whether that admin already exists
  */
 record ExistingDatabase(
         Path directory,
@@ -33,12 +33,17 @@ record ExistingDatabase(
         SavedKeys privateKeys,
         String admin,
         boolean hasAdmin) {
-    /** @throws UsageException unless a single server can write to the database */
+    /**
+     * Opens a database read-only, and collects its keys and the name of its admin.
+     *
+     * @throws UsageException if the database belongs to a cluster, has shards, is a backup, or was restored as a
+     *     detached copy or to an earlier time
+     */
     static ExistingDatabase read(Path given) throws IOException {
         try (BlockDb db = BlockDb.open(given, Options.defaults().withReadOnly(true))) {
             Path directory = given.toRealPath();
             requireSingleServer(directory, db);
-            // A principal that only has the usual name must not become an admin.
+            // If "root" exists but is not an admin, try "root2" and so on rather than promote it.
             String admin = FolderWriter.ADMIN;
             Principal namesake = db.principals().named(admin);
             for (int number = 2; namesake != null && !namesake.isAdmin(); number++) {
@@ -68,12 +73,18 @@ record ExistingDatabase(
         }
     }
 
-    /** False if a signer or another file has the key. */
+    /**
+     * Returns whether the data directory holds the private key of an active signing key. It does not if an external
+     * signer or a file elsewhere has that key.
+     */
     boolean hasSigningKey() {
         return keys.stream().anyMatch(key -> key.active() && privateKeys.has(key));
     }
 
-    /** Refuses a directory in or above the database: whoever deletes the one would delete the other. */
+    /**
+     * Throws if a directory is inside the database's directory or contains it, because deleting one would delete the
+     * other.
+     */
     void requireApart(String what, Path absolute) throws IOException {
         Path existing = absolute;
         for (Path above = absolute.getParent(); above != null && !Files.exists(existing); above = above.getParent()) {
@@ -86,7 +97,10 @@ record ExistingDatabase(
         }
     }
 
-    /** Two members whose keys have the same name would count as one signer. */
+    /**
+     * Throws if a member other than the first has the node name of the database's signing key. Two members whose keys
+     * have the same name would count as one signer.
+     */
     void requireKeysOfFirst(List<Plan.Server> servers) {
         for (Plan.Server other : servers.subList(1, servers.size())) {
             String id = other.peer().id();

@@ -29,7 +29,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 
-/** Writes the files of a {@link Plan} into an empty folder. */
+/**
+ * Writes everything that a {@link Plan} describes into an empty directory: secrets, certificates, the ledger and the
+ * configuration files.
+ */
 final class FolderWriter {
     static final String ADMIN = "root";
 
@@ -75,14 +78,14 @@ final class FolderWriter {
         return List.of(plan.folder(top, server), keep.resolve(server.peer().id()));
     }
 
-    /** The secrets that all servers have, by the names of their files. */
+    /** Generates the secrets that all servers share, and returns them by file name. */
     private Map<String, String> sharedSecrets() throws IOException {
         Map<String, String> secrets = new HashMap<>();
         if (plan.backupUrl() != null) {
             Path file = keep.resolve(Layout.BACKUP_KEY);
             BackupEncryption.generate(file, false);
             secrets.put(Layout.BACKUP_KEY, Files.readString(file));
-            Files.delete(file); // The copy of each server's folder will have it.
+            Files.delete(file); // Each server's copy in keep/ will contain the key.
         }
         if (plan.usesRaft()) {
             byte[] secret = new byte[SECRET_BYTES];
@@ -92,7 +95,10 @@ final class FolderWriter {
         return secrets;
     }
 
-    /** No server gets the authority's key, so a thief of one machine cannot issue certificates. */
+    /**
+     * Creates a CA, and issues a certificate for each server. The CA's private key is stored only in {@code keep/}, so
+     * that a compromised server cannot issue certificates.
+     */
     private void issueCertificates(Instant now) throws IOException, GeneralSecurityException {
         CertificateAuthority authority = CertificateAuthority.create(now);
         write(keep.resolve(Layout.AUTHORITY), authority.root().certificatePem());
@@ -111,7 +117,11 @@ final class FolderWriter {
         writeSecret(folder.resolve(Layout.KEY), issued.keyPem());
     }
 
-    /** With a link, the settings name no path of this machine. So their copy in {@code keep} also fits a restore. */
+    /**
+     * Links the first server's data directory to an existing database, saves that database's keys in {@code keep/}, and
+     * returns its ledger id. Thanks to the link, the configuration file names no path on this machine, so its copy in
+     * {@code keep/} also works after a restore.
+     */
     private LedgerId link(Plan.Server first, ExistingDatabase existing) throws IOException {
         Files.createSymbolicLink(plan.folder(top, first).resolve(Layout.DATA), existing.directory());
         for (LedgerKey key : existing.keys()) {
@@ -126,8 +136,9 @@ final class FolderWriter {
     }
 
     /**
-     * The other members copy this ledger at their first start, and then make signing keys of their own. With shards,
-     * that start makes it shard 0, and creates the others.
+     * Creates the first server's ledger with an admin, saves the admin's token and the signing key in {@code keep/},
+     * and returns the ledger id. The other members copy this ledger when they first start, and then generate their own
+     * signing keys. With shards, the first start makes this ledger shard 0, and creates the other shards.
      */
     private LedgerId createLedger(Plan.Server first, Instant now) throws IOException {
         Path data = createPrivate(plan.folder(top, first).resolve(Layout.DATA));
@@ -138,7 +149,7 @@ final class FolderWriter {
                         .withNodeName(first.peer().id()))) {
             Accounts accounts = new EmbeddedAccounts(db.principals(), InstantSource.fixed(now));
             Principal admin = accounts.add(ADMIN, List.of(Grant.of(Role.ADMIN)));
-            // The token has no end, because a restore may need it after years.
+            // The token never expires, because a restore may need it years later.
             String token = accounts.createToken(admin.id(), "init", 0).secret();
             writeSecret(keep.resolve(Layout.ADMIN_TOKEN), token + "\n");
             List<LedgerKey> keys = db.keys();

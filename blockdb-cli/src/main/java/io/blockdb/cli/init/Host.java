@@ -15,20 +15,28 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.util.IPAddress;
 
 /**
- * A name or an address under which clients reach a server. No name is looked up, because its machine may not exist yet.
+ * A host name or IP address at which clients reach a server. Names are not resolved, because the machine may not exist
+ * yet.
  *
- * @param name in lower case; an IPv6 address has no brackets
- * @param loopback whether it means the client's own machine
+ * @param name the name or address, in lower case; an IPv6 address has no brackets
+ * @param loopback whether it is localhost or a loopback address
  */
 record Host(String name, boolean loopback) {
     static final Host LOCALHOST = new Host("localhost", true);
     static final Host LOOPBACK = new Host("127.0.0.1", true);
 
-    /** The last label begins with a letter, so a mistyped address is no name. */
+    /**
+     * Matches a DNS name. The last label must begin with a letter, so that a mistyped IP address is not accepted as a
+     * name.
+     */
     private static final Pattern DNS_NAME =
             Pattern.compile("(?=.{1,253}$)([a-z0-9][a-z0-9-]{0,62}(?<!-)\\.)*[a-z][a-z0-9-]{0,62}(?<!-)");
 
-    /** @param source the option or file that has the text */
+    /**
+     * Parses a host name or IP address. A wildcard address such as 0.0.0.0 is rejected.
+     *
+     * @param source the option or file that the text comes from, for the error message
+     */
     static Host parse(String source, String text) throws IOException {
         String name = text.toLowerCase(Locale.ROOT).replaceFirst("^\\[(.*:.*)]$", "$1");
         if (DNS_NAME.matcher(name).matches()) {
@@ -44,7 +52,9 @@ record Host(String name, boolean loopback) {
                 + " db.example.com or 10.0.0.5, found '" + Text.printable(text) + "'");
     }
 
-    /** The names and addresses that a certificate is valid for, in its order. */
+    /**
+     * Returns the DNS names and IP addresses among a certificate's subject alternative names, in their original order.
+     */
     static List<String> namesIn(X509Certificate certificate) throws CertificateParsingException {
         Collection<List<?>> alternatives = certificate.getSubjectAlternativeNames();
         List<String> names = new ArrayList<>();

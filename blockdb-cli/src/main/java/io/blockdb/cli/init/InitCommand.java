@@ -19,7 +19,10 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code init}: prepares the folder of a secure server, those of a cluster, or one with a renewed certificate. */
+/**
+ * {@code init}: generates the directory of a securely configured server, the directories of a cluster's members, or a
+ * renewed certificate.
+ */
 @Command(
         name = "init",
         description = "Generate a secure production setup for a server or cluster.",
@@ -51,7 +54,7 @@ public final class InitCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        refuseOptionsWithoutEffect();
+        rejectIgnoredOptions();
         if (directory.toString().isEmpty()) {
             throw new UsageException("DIR is empty: specify a directory");
         }
@@ -67,8 +70,11 @@ public final class InitCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    /** Whoever gives {@code --signer} or {@code --tls-cert} must not believe that the server will use it. */
-    private void refuseOptionsWithoutEffect() {
+    /**
+     * Rejects options that {@code init} would ignore. A user who passes a global option such as {@code --signer} or
+     * {@code --tls-cert} must not be led to believe that the server will use it.
+     */
+    private void rejectIgnoredOptions() {
         List<OptionSpec> given =
                 new ArrayList<>(spec().root().commandLine().getParseResult().matchedOptions());
         given.addAll(spec().commandLine().getParseResult().matchedOptions());

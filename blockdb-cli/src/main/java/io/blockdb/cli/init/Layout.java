@@ -2,9 +2,12 @@ package io.blockdb.cli.init;
 
 import java.util.Set;
 
-/** The names of the files that {@code init} writes. A renewal reads them years later, so they never change. */
+/**
+ * The names of the files and directories that {@code init} writes. They must never change, because {@code init --renew}
+ * reads them years later.
+ */
 final class Layout {
-    // In the folder of a server
+    // Files in a server's directory
     static final String SETTINGS = "blockdb.toml";
     static final String DATA = "data";
     static final String CERTIFICATE = "tls.pem";
@@ -12,10 +15,13 @@ final class Layout {
     static final String BACKUP_KEY = "backup.key";
     static final String CLUSTER_SECRET = "cluster.secret";
 
-    /** In the folder of a server, and in {@link #KEEP}. */
+    /** The CA's certificate, which is stored in each server's directory and in {@link #KEEP}. */
     static final String AUTHORITY = "ca.pem";
 
-    /** The folder to keep in another place. It has a copy of each server's folder without the data, and these files. */
+    /**
+     * The directory that the operator must move to secure storage. It has a copy of each server's directory without the
+     * data, and the files named by the next four constants.
+     */
     static final String KEEP = "keep";
 
     static final String AUTHORITY_KEY = "ca.key";
@@ -23,10 +29,12 @@ final class Layout {
     static final String SIGNING_KEYS = "signing-keys";
     static final String PUBLIC_KEYS = "blockdb.vkey";
 
-    /** The folder in which all files stay until they are complete. */
+    /** The staging directory, in which all files stay until they are complete. */
     static final String STAGE = "unfinished-init";
 
-    /** The names that stand beside those of the members. */
+    /**
+     * The names that a member cannot have, because its directory would clash with a file or directory of {@code init}.
+     */
     static final Set<String> RESERVED =
             Set.of(KEEP, STAGE, AUTHORITY, AUTHORITY_KEY, ADMIN_TOKEN, SIGNING_KEYS, PUBLIC_KEYS);
 

@@ -8,7 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** What {@code init} prints at its end. The commands can be pasted into a POSIX shell, in any directory. */
+/**
+ * Builds the summary and the numbered instructions that {@code init} prints when it has finished. Their commands can be
+ * pasted into a POSIX shell in any working directory.
+ */
 final class NextSteps {
     private final Plan plan;
     private final Path top;
@@ -69,7 +72,7 @@ final class NextSteps {
         if (!existing.hasAdmin()) {
             item(auth + "add-principal " + existing.admin() + " --role admin");
         }
-        // A failed attempt leaves an empty file, which must not keep the next one from writing.
+        // Test for a non-empty file, because a failed attempt leaves an empty one that must not block the retry.
         String token = quote(keep.resolve(Layout.ADMIN_TOKEN));
         item("test -s " + token + " || (umask 077; " + auth + "token create " + existing.admin() + " > " + token + ")");
     }

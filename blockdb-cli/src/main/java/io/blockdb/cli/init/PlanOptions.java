@@ -24,13 +24,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that describe the servers. They are checked before anything is written, and without the network. */
+/**
+ * The options of {@code init} that describe the servers. They are validated without network access, before anything is
+ * written.
+ */
 final class PlanOptions {
-    // The defaults of the server
-    private static final int USUAL_PORT = 8080;
-    private static final String USUAL_ID = "node1";
+    // The server's default port and node id
+    private static final int DEFAULT_PORT = 8080;
+    private static final String DEFAULT_NODE_ID = "node1";
 
-    /** What the server takes as {@code cluster.name}. */
+    /** Matches the ledger names that the server accepts in the setting {@code cluster.name}. */
     private static final Pattern LEDGER_NAME = Pattern.compile("[!-*,-~]{1,200}");
 
     @Option(
@@ -84,8 +87,10 @@ final class PlanOptions {
     private @Nullable Path database;
 
     /**
-     * @param top the absolute path of the folder to prepare
-     * @param password opens an encrypted key
+     * Validates the options, and returns the plan that they describe.
+     *
+     * @param top the absolute path of the directory to generate
+     * @param password the password of an encrypted {@code --key} file, or null
      */
     Plan plan(Path top, @Nullable String password, Instant now) throws IOException, GeneralSecurityException {
         List<Plan.Server> servers = peers == null ? List.of(singleServer()) : members(peers);
@@ -122,7 +127,7 @@ final class PlanOptions {
         return existing;
     }
 
-    /** What {@code --host} names. The caller may change the list. */
+    /** Returns the hosts given with {@code --host}, in a new list that the caller may modify. */
     List<Host> hosts() throws IOException {
         List<Host> parsed = new ArrayList<>();
         for (String host : hosts) {
@@ -132,13 +137,13 @@ final class PlanOptions {
     }
 
     private Plan.Server singleServer() throws IOException {
-        int number = port == null ? USUAL_PORT : port;
-        int highest = shards > 1 ? 64_535 : 65_535; // The port for members is 1000 higher.
+        int number = port == null ? DEFAULT_PORT : port;
+        int highest = shards > 1 ? 64_535 : 65_535; // The Raft port is 1000 higher.
         if (number < 1 || number > highest) {
             throw new UsageException("--port: expected 1 to " + highest + ", found " + number);
         }
         List<Host> names = hosts.isEmpty() ? List.of(Host.LOCALHOST) : hosts();
-        return new Plan.Server(new Peer(USUAL_ID, names.get(0).inUrl(), number, Peer.raftPort(number)), names);
+        return new Plan.Server(new Peer(DEFAULT_NODE_ID, names.get(0).inUrl(), number, Peer.raftPort(number)), names);
     }
 
     private List<Plan.Server> members(List<String> texts) throws IOException {
@@ -148,7 +153,7 @@ final class PlanOptions {
         if (texts.size() < 2) {
             throw new UsageException("--peers: expected all members, usually three. For one server, use --host");
         }
-        // A member's name becomes that of a folder, and some file systems ignore case.
+        // Compare member names in lower case, because they become directory names and some file systems ignore case.
         Set<String> folders = new HashSet<>(Layout.RESERVED);
         Set<String> addresses = new HashSet<>();
         List<Plan.Server> members = new ArrayList<>();

@@ -6,7 +6,10 @@ import io.blockdb.proof.Origin;
 import io.blockdb.settings.Peer;
 import java.util.stream.Collectors;
 
-/** The settings file of one server. It names the files of its folder by relative paths, so the folder can move. */
+/**
+ * Generates a server's configuration file, {@code blockdb.toml}. Files in the server's directory are named by relative
+ * paths, so that the directory can be moved.
+ */
 final class SettingsText {
     private SettingsText() {}
 
@@ -52,7 +55,11 @@ final class SettingsText {
                 + cluster(plan, server);
     }
 
-    /** All members but the first join the new ledger, and would wait until they are told. */
+    /**
+     * Returns the setting that enables segment compression for a new cluster, and otherwise an empty string. It is
+     * explicit because all members but the first join the ledger rather than create it, and would not compress until
+     * told to.
+     */
     private static String packing(Plan plan) {
         return plan.isCluster() && plan.existing() == null
                 ? "# Compress full ledger segments.\npacking = \"on\"\n"
@@ -85,7 +92,8 @@ final class SettingsText {
                     .collect(Collectors.joining(", "));
             lines.append("node_id = " + quote(own.id()) + "\npeers = [" + peers + "]\n");
         } else if (plan.usesRaft() && !self.isLocal()) {
-            // It must know its own address, and its public name may belong to a proxy.
+            // A sharded server must list its own address. Use the loopback address, because its public name may belong
+            // to a proxy.
             Peer local = new Peer(own.id(), "127.0.0.1", own.port(), own.raftPort());
             lines.append(
                     "# Before adding members, move this one to an address that they can reach; see docs/operate/cluster.md.\n");
@@ -101,7 +109,7 @@ final class SettingsText {
         return lines.isEmpty() ? "" : "\n[cluster]\n" + lines;
     }
 
-    /** TOML has the escapes of JSON. */
+    /** Returns a quoted TOML string. JSON's escapes are also valid in TOML. */
     private static String quote(String text) {
         return '"' + new String(JsonStringEncoder.getInstance().quoteAsString(text)) + '"';
     }

@@ -18,8 +18,9 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * Fills a new or empty folder so that no server can start on half of its files. They are written to a folder inside
- * it, and moved up at the end. A folder beside it would not do, because the target may be a mount point.
+ * Fills a new or empty directory so that no server can start with only some of its files. The files are written to a
+ * staging directory inside the target, and moved up at the end. A sibling directory would not work, because the target
+ * may be a mount point.
  */
 final class StagedFolder implements Closeable {
     private final Path target;
@@ -27,7 +28,11 @@ final class StagedFolder implements Closeable {
     private final boolean created;
     private boolean moving;
 
-    /** @throws UsageException if the target is neither new nor an empty folder */
+    /**
+     * Creates the target directory if necessary, and the staging directory inside it.
+     *
+     * @throws UsageException if the target exists and is not an empty directory
+     */
     StagedFolder(Path target) throws IOException {
         this.target = target;
         this.stage = target.resolve(Layout.STAGE);
@@ -38,7 +43,7 @@ final class StagedFolder implements Closeable {
         } else {
             requireEmpty();
         }
-        // Of two runs at the same time, the second fails here.
+        // If two runs start at the same time, the second fails here.
         createPrivate(stage);
     }
 
@@ -52,19 +57,22 @@ final class StagedFolder implements Closeable {
                         + ", and init overwrites nothing. Specify a new or empty directory");
             }
         }
-        // Only the inner folder is safe to delete. A server may have used what a killed run has moved out of it.
+        // Advise deleting only the staging directory. A server may already have used the files that a killed run moved
+        // out of it.
         if (Files.exists(stage)) {
             throw new UsageException("another init has not finished in " + target + ". If it no longer runs, delete "
                     + stage + ", and repeat the command");
         }
     }
 
-    /** Where the files are until {@link #complete}. */
+    /** Returns the staging directory, which holds the files until {@link #complete}. */
     Path path() {
         return stage;
     }
 
-    /** Creates a folder that only its owner can open. */
+    /**
+     * Creates a directory that only its owner can access (mode 700). On Windows, it inherits its parent's permissions.
+     */
     static Path createPrivate(Path folder) throws IOException {
         return Windows.IS_HOST
                 ? Files.createDirectory(folder)
@@ -72,7 +80,7 @@ final class StagedFolder implements Closeable {
                         folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     }
 
-    /** Writes a file that has mode 600 from its first byte on. */
+    /** Writes a file atomically. It has mode 600 from its creation onwards. */
     static void writeSecret(Path file, String text) throws IOException {
         try (AtomicOutputFile written = new AtomicOutputFile(file, true)) {
             written.out().write(text.getBytes(UTF_8));
@@ -84,13 +92,16 @@ final class StagedFolder implements Closeable {
         AtomicOutputFile.write(file, text.getBytes(UTF_8));
     }
 
-    /** Moves the files into the target. They survive a power failure when this returns. */
+    /**
+     * Moves the staged files into the target directory, and fsyncs the directories so that the files survive a power
+     * failure.
+     */
     void complete() throws IOException {
         for (Path path : deepestFirst()) {
             syncIfFolder(path);
         }
         moving = true;
-        // The settings come last: with them but without its ledger, a server would begin an empty one.
+        // Move the configuration file last: a server that found it without the ledger would create an empty ledger.
         for (String name : names(stage).stream()
                 .sorted(Comparator.comparing(Layout.SETTINGS::equals))
                 .toList()) {
@@ -104,7 +115,10 @@ final class StagedFolder implements Closeable {
         }
     }
 
-    /** Removes what a failed run has written. If a move has failed, all files stay. */
+    /**
+     * Deletes the staged files of a failed run, and the target if this run created it. Deletes nothing once
+     * {@link #complete} has begun to move files.
+     */
     @Override
     public void close() throws IOException {
         if (!moving) {
@@ -117,7 +131,10 @@ final class StagedFolder implements Closeable {
         }
     }
 
-    /** Does not follow the link to an existing database. */
+    /**
+     * Lists the staging directory and its contents, children before parents. It does not follow the symbolic link to an
+     * existing database.
+     */
     private List<Path> deepestFirst() throws IOException {
         try (Stream<Path> paths = Files.walk(stage)) {
             return paths.sorted(Comparator.reverseOrder()).toList();
@@ -131,7 +148,7 @@ final class StagedFolder implements Closeable {
     }
 
     private static void syncIfFolder(Path path) throws IOException {
-        if (Files.isDirectory(path) && !Windows.IS_HOST) { // Java cannot open a directory there.
+        if (Files.isDirectory(path) && !Windows.IS_HOST) { // Java cannot open a directory on Windows.
             try (FileChannel folder = FileChannel.open(path)) {
                 folder.force(true);
             }

@@ -3,7 +3,7 @@ package io.blockdb.cli.tables;
 import io.blockdb.cli.options.CommandGroup;
 import picocli.CommandLine.Command;
 
-/** {@code hold}: the commands about legal holds. */
+/** {@code hold}: groups the subcommands that manage legal holds. */
 @Command(
         name = "hold",
         description = "Place, list and release legal holds, which prevent erasure.",

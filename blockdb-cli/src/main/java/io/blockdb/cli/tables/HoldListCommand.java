@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;
 
-/** {@code hold list}: lists the legal holds that stand. */
+/** {@code hold list}: lists the active legal holds. */
 @Command(
         name = "list",
         description = "List active legal holds.",

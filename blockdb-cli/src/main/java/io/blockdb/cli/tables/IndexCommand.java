@@ -3,7 +3,7 @@ package io.blockdb.cli.tables;
 import io.blockdb.cli.options.CommandGroup;
 import picocli.CommandLine.Command;
 
-/** {@code index}: the commands about indexes. */
+/** {@code index}: groups the subcommands that manage secondary indexes. */
 @Command(
         name = "index",
         description = "Create, list and delete secondary indexes for 'find'.",

@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code index create}: declares an index, and builds it. */
+/** {@code index create}: declares a secondary index, and builds it. A server builds it in the background. */
 @Command(
         name = "create",
         description = "Create a secondary index on one or more fields.",

@@ -13,7 +13,7 @@ import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code index delete}: deletes an index. */
+/** {@code index delete}: deletes a secondary index. */
 @Command(
         name = "delete",
         description = "Delete a secondary index, keeping the table's records.",

@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;
 
-/** {@code index list}: lists the indexes. */
+/** {@code index list}: lists the secondary indexes and their build progress. */
 @Command(
         name = "list",
         description = "List secondary indexes and their build progress.",

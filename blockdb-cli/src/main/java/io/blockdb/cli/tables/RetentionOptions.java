@@ -14,7 +14,10 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that say how long the values of a table stay. */
+/**
+ * The options {@code --keep} and {@code --erase-after}, which set a table's minimum retention period and its age-based
+ * erasure.
+ */
 final class RetentionOptions {
     @Option(
             names = "--keep",
@@ -48,9 +51,10 @@ final class RetentionOptions {
     }
 
     /**
-     * If the period of an existing table is set or shortened, says how many values are due, and asks on a terminal.
+     * Confirms a new or shorter {@code --erase-after} period for an existing table. It prints how many values would be
+     * erased at once, and prompts on a terminal unless {@code --yes} is given.
      *
-     * @return whether to go on
+     * @return whether to proceed with the change
      */
     boolean confirm(CliSession session, Database db, TableName table) throws IOException {
         Duration period = eraseAfter();
@@ -67,7 +71,7 @@ final class RetentionOptions {
             DueCount count = db.store().countDue(table, period);
             due = (count.complete() ? "" : "at least ") + CountFormat.format(count.values(), "value");
         } catch (IOException e) {
-            // A server of an older release cannot count, and must still take the rule.
+            // An older server cannot count the due values, but the change must still go ahead.
             due = "an unknown number of values (" + Text.printable(String.valueOf(e.getMessage())) + ")";
         }
         session.messages()

@@ -23,7 +23,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code table alter}: changes the rule of a table, whether and when values can be erased, and whether it is proved.
+ * {@code table alter}: changes a table's constraint, whether and when its values can be erased, and whether it has
+ * state proofs.
  */
 @Command(
         name = "alter",
@@ -41,7 +42,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli table alter people --erase-after 90d"
         })
 final class TableAlterCommand extends SentenceCommand {
-    /** On or off. */
+    /** The value of an option or argument that enables or disables a setting. */
     enum Switch {
         ON,
         OFF;

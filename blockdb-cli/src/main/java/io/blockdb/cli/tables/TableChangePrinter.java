@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Prints the commit that changed a table or a hold. */
+/** Prints the result of a change to a table, a secondary index or a legal hold. */
 final class TableChangePrinter {
     private static final List<Column> COLUMNS = List.of(
             Column.number("sequence_number", ""),
@@ -22,19 +22,27 @@ final class TableChangePrinter {
 
     private TableChangePrinter() {}
 
-    /** Writes the sentence, or in JSON the whole commit. */
+    /** Prints the given sentence or, in JSON, the table's name and the commit's details. */
     static void print(Output out, OutputFormat format, String sentence, String table, Commit commit)
             throws IOException {
         print(out, format, sentence, "table", table, commit);
     }
 
-    /** The same for something else that has a name. {@code field} is its name in JSON. */
+    /**
+     * Prints the given sentence or, in JSON, the commit's details and the name of what was changed, such as a legal
+     * hold.
+     *
+     * @param field the JSON field that holds {@code name}
+     */
     static void print(Output out, OutputFormat format, String sentence, String field, String name, Commit commit)
             throws IOException {
         print(out, format, sentence, field, name, commit, null);
     }
 
-    /** The same for the answer to {@code table create}. */
+    /**
+     * Prints the result of {@code table create}: the given sentence or, in JSON, the commit's details, whether the
+     * table is new, and which settings were applied or differ.
+     */
     static void print(Output out, OutputFormat format, String sentence, String table, TableCreation creation)
             throws IOException {
         print(out, format, sentence, "table", table, creation.commit(), creation);

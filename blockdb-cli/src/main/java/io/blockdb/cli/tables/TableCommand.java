@@ -3,7 +3,7 @@ package io.blockdb.cli.tables;
 import io.blockdb.cli.options.CommandGroup;
 import picocli.CommandLine.Command;
 
-/** {@code table}: the commands about tables. */
+/** {@code table}: groups the subcommands that manage tables. */
 @Command(
         name = "table",
         description = "Create, list and alter tables.",

@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 
-/** {@code table create}: creates a table with a policy. */
+/** {@code table create}: creates a write-once or versioned table. */
 @Command(
         name = "create",
         description = "Create a table.",
@@ -47,7 +47,7 @@ final class TableCreateCommand extends SentenceCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The table's name, at most 255 bytes.")
     private String name;
 
-    /** Completes the policies. */
+    /** The values that shell completion offers for {@code --policy}. */
     static final class Policies extends ArrayList<String> {
         private static final long serialVersionUID = 1L;
 
@@ -97,11 +97,11 @@ final class TableCreateCommand extends SentenceCommand {
                 proved,
                 rule);
         TableCreation creation = database().writing(db -> {
-            TableCreation answer = db.writable().createTable(definitions, "");
-            if (proved && !answer.differences().containsKey("proved")) {
+            TableCreation result = db.writable().createTable(definitions, "");
+            if (proved && !result.differences().containsKey("proved")) {
                 ProvedRead.prepare(session(), db, table);
             }
-            return answer;
+            return result;
         });
         TableChangePrinter.print(out(), format, sentence(creation), name, creation);
         if (policy == null && creation.created()) {

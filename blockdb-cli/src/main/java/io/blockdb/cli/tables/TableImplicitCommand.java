@@ -12,7 +12,7 @@ import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code table implicit}: sets whether a write can make a table. */
+/** {@code table implicit}: sets whether a write to an unknown table creates that table. */
 @Command(
         name = "implicit",
         description = "Enable or disable implicit table creation.",

@@ -41,7 +41,7 @@ final class TableListCommand extends RecordsCommand {
             Column.text("created", "CREATED BY"),
             Column.text("entries", "ENTRIES"));
 
-    /** Without the sizes, which scripts that read these columns do not expect. */
+    /** The number of columns in raw output. It omits the table sizes, which existing scripts do not expect. */
     private static final int RAW_COLUMNS = 4;
 
     private static final List<Column> COLUMNS = List.of(
@@ -67,7 +67,7 @@ final class TableListCommand extends RecordsCommand {
         TableRules rules = now.rules();
         boolean shown = format == OutputFormat.TABLE;
         List<Column> columns = format == OutputFormat.RAW ? COLUMNS.subList(0, RAW_COLUMNS) : COLUMNS;
-        // The periods are listed only if a table has one.
+        // Add the retention columns only if some table has a retention period.
         boolean periods = format != OutputFormat.RAW
                 && tables.stream().anyMatch(table -> !table.retention().equals(RetentionRule.NONE));
         List<Column> all = new ArrayList<>(shown ? SHOWN : columns);

@@ -36,7 +36,7 @@ final class FileOwnerCheck {
                                 + real));
             }
         } catch (IOException | UncheckedIOException ignored) {
-            // The directory does not exist, or a server is changing it. Neither is a failure of the command.
+            // Skip the check: the directory does not exist, or a server is changing it. The command has not failed.
         }
     }
 

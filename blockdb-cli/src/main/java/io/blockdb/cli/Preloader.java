@@ -40,7 +40,7 @@ final class Preloader implements Runnable {
             }
         }
         if (namesServer()) {
-            var unusedProvider = SelectorProvider.provider(); // Slow: the JDK searches all jars for one.
+            var unusedProvider = SelectorProvider.provider(); // Finding the provider searches all jars.
         } else if (ModuleLayer.boot().findModule("jdk.management").isPresent()) {
             var unusedBean =
                     ManagementFactory.getOperatingSystemMXBean(); // The engine reads the memory size from this bean.

@@ -13,7 +13,10 @@ import java.util.List;
 final class QuotingMistake {
     private QuotingMistake() {}
 
-    /** Returns a warning for each such word, with the spelling that preserves it. Usually the list is empty. */
+    /**
+     * Returns a warning for each word that loses quotes or backslashes by mistake, with the quoting that would preserve
+     * them. Usually the list is empty.
+     */
     static List<String> warnings(ShellWords.Statement statement) {
         List<String> warnings = new ArrayList<>();
         List<Integer> begins = statement.begins();

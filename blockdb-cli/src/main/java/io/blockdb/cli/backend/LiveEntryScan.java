@@ -104,7 +104,7 @@ public final class LiveEntryScan {
         return keys == null || Long.valueOf(entry.sequence()).equals(keys.get(ByteBuffer.wrap(entry.key())));
     }
 
-    /** Whether an entry's value was erased. */
+    /** Returns whether an entry's value has been erased. */
     public boolean isErased(LedgerEntries entry) {
         BitSet page = erased.get(entry.sequence() / PAGE);
         return page != null && page.get(Math.floorMod(entry.sequence(), PAGE));

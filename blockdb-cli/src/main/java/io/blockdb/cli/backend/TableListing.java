@@ -4,9 +4,10 @@ import io.blockdb.base.TableName;
 import java.util.List;
 
 /**
- * The tables that the user can see, which include all that the user may write to.
+ * The names of the tables that the user can see, fetched before a write. They include every existing table that the
+ * user may write to.
  *
- * @param implicitTables whether a write creates a table that does not exist
+ * @param implicitTables whether a write to an unknown table creates that table
  */
 public record TableListing(List<TableName> names, boolean implicitTables) {
     /** The listing for a database that does not exist yet: only the default table, with implicit creation allowed. */

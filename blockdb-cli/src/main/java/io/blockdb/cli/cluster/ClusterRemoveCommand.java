@@ -75,7 +75,7 @@ final class ClusterRemoveCommand extends BaseCommand {
             long remaining = shards.needing(node);
             if (remaining == 0 && !inProgress && !node.equals(status.get("node_id"))) {
                 server.execute(AdminCalls.removeMember(
-                        node)); // Either the last shard has just moved, or there never was such a member.
+                        node)); // Retry: either the last shard has just moved, or the member never existed.
             }
             return remaining;
         }

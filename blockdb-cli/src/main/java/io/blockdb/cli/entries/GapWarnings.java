@@ -82,7 +82,7 @@ final class GapWarnings {
             coversWholeTable = true;
             return true;
         } catch (IllegalArgumentException e) {
-            return coversWholeTable; // The table is too large, or the server is too old to count gaps.
+            return coversWholeTable; // The table is too large, or the server is too old for this count.
         }
     }
 

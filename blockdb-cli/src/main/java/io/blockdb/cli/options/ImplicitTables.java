@@ -44,7 +44,7 @@ public final class ImplicitTables {
     /** The tables that need no further lookup, because they are known to exist or their lookup has failed. */
     private final Set<TableName> seen = new HashSet<>(List.of(TableName.DEFAULT));
 
-    /** The tables that the open transaction creates if it commits. */
+    /** The tables that the open transaction will create implicitly if it commits. */
     private final Map<TableName, NewTable> uncommitted = new LinkedHashMap<>();
 
     ImplicitTables(CliSession session) {

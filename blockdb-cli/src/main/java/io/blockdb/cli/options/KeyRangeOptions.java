@@ -37,7 +37,7 @@ public final class KeyRangeOptions {
         return prefixBytes != null ? KeyRange.prefix(prefixBytes) : KeyRange.between(start, end);
     }
 
-    /** Whether a prefix or a bound is given. */
+    /** Returns whether {@code --prefix}, {@code --from} or {@code --to} is given. */
     public boolean given() {
         return prefix != null || from != null || to != null;
     }

@@ -60,7 +60,7 @@ public final class TableOption {
         return table;
     }
 
-    /** Whether the command line names a table. */
+    /** Returns whether {@code --table} is given. */
     public boolean given() {
         return name != null;
     }

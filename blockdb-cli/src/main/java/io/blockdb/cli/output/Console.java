@@ -14,7 +14,7 @@ public interface Console {
     /** Returns whether standard output is coloured or plain. */
     Style style();
 
-    /** Whether the running command writes its CSV for a spreadsheet. */
+    /** Returns whether the running command writes CSV for a spreadsheet ({@code --for-spreadsheet}). */
     boolean forSpreadsheet();
 
     /** Returns the signal that a command checks to detect Ctrl-C. */

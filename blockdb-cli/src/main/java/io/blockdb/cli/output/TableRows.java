@@ -93,7 +93,7 @@ public final class TableRows implements Rows {
             headings[i] = columns.get(i).heading();
             measured[i] = headings[i].length();
             for (String[] row : bufferedRows) {
-                // On a terminal the last column may take whatever is left; it is not padded.
+                // On a terminal, the last column is limited only by the line's width, because it is not padded.
                 int maxWidth = lineWidth > 0 && i == last ? lineWidth : WIDTH_MAX;
                 measured[i] = Math.max(measured[i], Math.min(maxWidth, TerminalWidth.of(row[i])));
             }

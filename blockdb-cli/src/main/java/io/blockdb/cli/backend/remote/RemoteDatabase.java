@@ -168,7 +168,7 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
         return transport.servers().get(0).toString();
     }
 
-    /** Whether the connections to all servers use TLS. */
+    /** Returns whether the connections to all servers use TLS. */
     public boolean isSecure() {
         return transport.servers().stream().allMatch(SocketTransport::isSecure);
     }

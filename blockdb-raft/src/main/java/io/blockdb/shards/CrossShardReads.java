@@ -62,8 +62,11 @@ import org.jspecify.annotations.Nullable;
  *       there is none. The actual state between the two rounds was consistent, so dropping never goes below it.
  * </ol>
  *
- * <p>This takes no locks and needs no retries. For a past time, {@link #cutAt} runs the same two rounds at two block
- * timestamps. For a few keys, {@link #cutOf(TableName, List)} queries only their shards.
+ * <p>This takes no locks and needs no retries. For a past time, {@link #cutAt} runs the first round at block timestamps
+ * 2 seconds before that time, and the second at the time itself. Its result is guaranteed to be consistent only if the
+ * leaders' clocks differed by less than 2 seconds. For a few keys, {@link #cutOf(TableName, List)} instead reads their
+ * shards until two rounds agree (a double collect), and locks the keys if they keep changing. Its result is valid only
+ * for those keys.
  *
  * <h2>Transactions that are resolved after the snapshot</h2>
  *
@@ -299,7 +302,7 @@ public final class CrossShardReads {
      * still necessary, because a part can be aborted by timeout at any time. Returns null if this attempt fails.
      *
      * <p>Each part is a separate transaction with start time 0. Under wait-die it therefore waits for ordinary
-     * transactions, and they abort when they meet it.
+     * cross-shard transactions, and they abort when they meet it. Single-shard writes wait for it.
      */
     private @Nullable Cut readLocked(TableName table, Map<Integer, List<byte[]>> keys) throws IOException {
         List<Integer> shards = List.copyOf(keys.keySet());

@@ -247,7 +247,7 @@ public final class ShardTransaction {
 
     /**
      * Validates the reads and commits the writes. A transaction without writes is validated too, if it has read more
-     * than one key.
+     * than one key or scanned a range.
      *
      * @return the commit in the home shard, or null if there was nothing to write or validate
      * @throws RefusedException with the reason {@code CONDITION_FAILED} if the transaction should be retried

@@ -45,11 +45,11 @@ import org.slf4j.LoggerFactory;
  * transactions. The coordinator keeps no durable state: if it stops, {@link InDoubtResolver} resolves the parts that it
  * left prepared.
  *
- * <p>Concurrent transactions share calls and Raft rounds through {@link StepBatcher}s. A transaction occupies a thread
- * only if a step is deferred or fails.
+ * <p>Concurrent transactions share calls and Raft rounds through {@link StepBatcher}s. A batch passed to
+ * {@link #writeAsync} occupies a thread only if a step is deferred or fails.
  *
- * <p>A transaction passes the write throttles of all its shards before it locks anything. If a step were throttled
- * instead, the other parts would stay prepared until {@link InDoubtResolver} aborted them.
+ * <p>A transaction passes the write throttles of the shards in which it writes client data before it locks anything. If
+ * a step were throttled instead, the other parts would stay prepared until {@link InDoubtResolver} aborted them.
  *
  * <p>Threading: thread-safe. Methods that return no future may block. The continuation of a step can run in a shard's
  * commit thread, and must not block.

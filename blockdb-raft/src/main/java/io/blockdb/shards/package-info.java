@@ -6,12 +6,13 @@
  *
  * <h2>Two-phase commit</h2>
  *
- * <p>A transaction on several shards must commit in all or none, whichever members fail. The first shard that it names
- * is its <i>home</i>, and stores the commit record. The other shards are participants. A <i>part</i> is a participant's
- * prepared reads and writes. {@code TwoPhaseCoordinator} runs on the member that handles the request, and keeps no
- * durable state. Once the shards' write throttles have admitted the transaction, it sends these steps through
- * {@code StepBatcher} to each shard's {@code LocalParticipant}. Each step is a Raft write, which {@code PartRules}
- * validates on every replica.
+ * <p>A transaction on several shards must commit in all or none, whichever members fail. One shard, normally
+ * that of its first write, is its <i>home</i>, and stores the commit record. The other shards are participants. A
+ * <i>part</i> is a participant's prepared reads and writes. {@code TwoPhaseCoordinator} runs on the member that handles
+ * the request, and keeps no durable state. Once the shards' write throttles have admitted the transaction, the
+ * coordinator sends these steps to each shard's {@code LocalParticipant}. Small steps share calls through
+ * {@code StepBatcher}, unless they are retried or must wait for a lock. Each step is a Raft write, which
+ * {@code PartRules} validates on every replica.
  *
  * <ol>
  *   <li><b>Prepare.</b> In parallel, each participant checks its conditions and appends its part to its ledger. The
@@ -31,12 +32,12 @@
  * therefore costs a retry, never atomicity.
  *
  * <ul>
- *   <li>If the coordinator crashes during or after step 1, the prepared parts time out and are aborted. If a prepare
- *       fails, the coordinator aborts the prepared parts itself, and never sends the commit.
+ *   <li>If the coordinator crashes before step 2, the prepared parts time out and are aborted. If a prepare fails, the
+ *       coordinator aborts the prepared parts itself, and never sends the commit.
  *   <li>If the coordinator crashes during step 2, the home's log determines the outcome as above. If the commit fails
  *       or its response is lost, the coordinator requests the abort itself, and reports whichever outcome the home
  *       returns. If the home is unreachable, the client gets an {@code OutcomeUnknownException}.
- *   <li>If the coordinator crashes before or during step 3, the abort request returns the commit record, and the
+ *   <li>If the coordinator crashes after the commit point, the abort request returns the commit record, and the
  *       remaining participants apply their writes.
  *   <li>If a shard's leader crashes, its successor has the same parts, locks and outcomes, because all are derived from
  *       the ledger ({@code OpenParts}). While the home has no quorum, its in-doubt parts keep their locks.
@@ -46,7 +47,7 @@
  *
  * <p>No member sees all waiters, so prepared parts use wait-die instead of deadlock detection: an older transaction
  * waits for a younger one, and a younger one aborts ({@code LocalParticipant#write}). A retried batch keeps its
- * original start time, so it does not starve.
+ * original start time, so it gains priority over newer ones. Lock waits and retries each give up after 10 seconds.
  *
  * <h2>Invariants</h2>
  *
@@ -55,7 +56,7 @@
  *       ({@code PartRules#begin}).
  *   <li>The commit is sent only after every participant has prepared ({@code TwoPhaseCoordinator#attempt}).
  *   <li>A participant applies its writes only if the home's outcome is a commit ({@code OutcomeEntry#forParts}). It
- *       applies them as prepared, without validating them again ({@code PartRules#end}).
+ *       applies them as prepared, without validating them again ({@code PartRules#resolve}).
  *   <li>Every step is safe to repeat ({@code PartRules#begin}). Clocks decide only who waits and when a part times out.
  * </ul>
  *

@@ -34,10 +34,11 @@
  * <ul>
  *   <li>A member waits for the writers of its previous group to send their next batches ({@code GroupLinger}), for at
  *       most the previous round's duration or 5 ms, whichever is shorter.
- *   <li>The leader holds back small proposals while a round is in flight, for at most 20 ms. It then waits for that
- *       round's busy members, with the same limit as the linger ({@code ProposalMerger}).
- *   <li>On a member with fewer than two cores per shard, shards take turns instead, waiting at most 50 ms
- *       ({@code MemberThreads#awaitTurn}). Its groups neither linger nor merge.
+ *   <li>The leader holds back small proposals while a round is in flight, for at most 20 ms. It then waits for the next
+ *       proposals of that round's busy members (those that returned promptly with several batches), with the same limit
+ *       as the linger ({@code ProposalMerger}).
+ *   <li>On a member with several shards and fewer than two cores per shard, shards take turns instead, waiting at most
+ *       50 ms ({@code MemberThreads#awaitTurn}). Its groups neither linger nor merge.
  * </ul>
  *
  * <h2>Crashes</h2>
@@ -58,7 +59,7 @@
  * <ul>
  *   <li>A proposal takes effect at most once ({@code Proposer#reached}, {@code LedgerStateMachine#applyWhenPossible};
  *       tested by {@code MergedWritesTest}).
- *   <li>An acknowledged write is committed, and applied on the member that acknowledged it ({@code Proposer#applied};
+ *   <li>An acknowledged write is committed, and applied on the member that proposed it ({@code Proposer#applied};
  *       tested by {@code KilledLeaderTest}).
  *   <li>A merged entry has one term and fits into one block ({@code ProposalMerger#appendDue}; tested by
  *       {@code ProposalMergerTest}).

@@ -62,7 +62,7 @@ public final class LifecycleRunner {
 
     /**
      * The level at which {@link #round} logs reasons for waiting. It is DEBUG until this member has served, because the
-     * application shows those reasons during startup.
+     * application shows those reasons during startup. It stays DEBUG for shards other than shard 0.
      */
     private Level waitLogLevel = Level.DEBUG;
 

@@ -72,7 +72,8 @@ public sealed interface MemberState {
      *
      * @param leaderSeen the monotonic time, in nanoseconds, at which the replica last had a leader or checked whether
      *     it was removed
-     * @param waitingFor empty unless the replica has had no leader for several seconds
+     * @param waitingFor empty unless the replica has had no leader, or has been outside the configuration, for several
+     *     seconds
      */
     record Serving(long leaderSeen, String waitingFor) implements MemberState {}
 

@@ -36,8 +36,9 @@ import org.slf4j.LoggerFactory;
  * Manages a server's directory {@code raft/}, which holds its Raft peer ID, and the marker files and Raft logs of its
  * replicas.
  *
- * <p>A server keeps its peer ID only as long as it keeps its votes and logs. It gets a new ID if it has lost them, if
- * its address has changed, and after {@code cluster recover}.
+ * <p>A server gets a new peer ID when it starts without any Raft log, with a changed address, or after
+ * {@code cluster recover}, because it then no longer has its votes. The ID never changes while the server runs, even if
+ * a replica is removed and added again.
  *
  * <p>Threading: thread-safe once shard 0 is {@linkplain #open open}.
  */

@@ -9,20 +9,24 @@
  * and derives the phase from the Raft log and the marker files (the upper-case names below). {@link Membership} changes
  * the Raft configuration on the leader.
  *
- * <p><b>Why the transitions are pure.</b> Every durable step of a transition is a separate action, in an explicit
- * order, and every round begins by observing the markers again. A failed action is therefore resumed by the same code
- * as a crash. The package also uses no real files, clocks or threads, which {@code ArchitectureTest} enforces. So
- * {@code SimulationTest} runs it unchanged and deterministically, with crashes between any two actions.
+ * <p><b>Why the transitions are pure.</b> A transition lists its side effects as actions, in an explicit order, and
+ * every round begins by observing the markers again. A failed action is therefore resumed by the same code as a crash.
+ * The package also makes no direct use of real files, clocks or threads, which {@code ArchitectureTest} enforces. So
+ * {@code SimulationTest} runs it unchanged and deterministically, with crashes injected into its disk operations and
+ * calls.
  *
- * <p><b>Forming.</b>
+ * <p><b>Forming.</b> These steps form the group of shard 0. {@code ShardBootstrap} chooses the founders of the other
+ * shards, whose groups are formed first.
  * <ol>
- *   <li>{@link BootstrapPlanner} queries all configured peers. If all respond and none has a group, the one with the
- *       longest ledger is the founder. It proceeds only if each peer's ledger is a prefix of its own, and each peer's
- *       {@code MemberIntent} agrees. An unknown intent never counts as agreement. Releases up to 0.4.0 send their
- *       intent only as text, which {@code ReleasedTexts} freezes; release 0.1 sends none, and is exempt.
+ *   <li>Each server queries all configured peers, and passes their responses to {@link BootstrapPlanner}. If all
+ *       respond and none has a group, the server with the longest ledger is the founder. The founder proceeds only if
+ *       each peer's ledger is a prefix of its own, and each peer's {@code MemberIntent} agrees. An unknown intent never
+ *       counts as agreement. Releases up to 0.4.0 send their intent only as text, which {@code ReleasedTexts} freezes;
+ *       release 0.1 sends none, and is exempt.
  *   <li>The founder writes FORMING and prepares its ledger. After a crash here it has no Raft log, and repeats step 1.
- *   <li>It persists its peer ID, and starts a group with itself as the only voter. After a crash before Ratis has
- *       persisted that configuration, the server waits for the operator to run {@code cluster recover}.
+ *   <li>It persists its peer ID, and starts a group with itself as the only voter. A crash before the group exists
+ *       leads back to step 1. If the group exists but Ratis has not persisted its configuration, the server waits for
+ *       the operator to run {@code cluster recover}.
  *   <li>The other servers join. The founder deletes FORMING once a majority of the servers are voters, and only then
  *       catches up and serves. After a crash, the marker makes it continue to wait. A founder without peers does not
  *       wait, and deletes the marker after catching up.
@@ -31,8 +35,8 @@
  * <p><b>Joining.</b> New, wiped and re-added servers all take this path.
  * <ol>
  *   <li>The server persists its peer ID, and copies and verifies the leader's blocks. If the leader lists its node ID
- *       under a lost peer ID, it first writes REPLACING. After a crash it keeps the blocks, and starts over with a new
- *       peer ID.
+ *       under a lost peer ID, it writes REPLACING before the copy. After a crash it keeps the blocks and starts over,
+ *       with a new peer ID unless it has the Raft log of another shard.
  *   <li>It records the Raft position of the copy, writes ENTERING, and starts Raft with an empty log. ENTERING without
  *       a log is stale, and ignored.
  *   <li>It asks the leader to add it, and repeats that request after any crash or leader change. The leader first reads
@@ -49,22 +53,25 @@
  * Raft logs aside, clears the other markers, and replaces RECOVER with RECOVERING. A crash before that repeats these
  * steps. The servers then form a new generation as above, after {@link FormerCluster} has checked that the old cluster
  * has no leader, and the server with the most up-to-date former log has replayed it. The replay skips what the ledger
- * already has, so it can be repeated. The former logs and RECOVERING are deleted only after the replica has caught up.
+ * already has, so it can be repeated. With {@code --rejoin}, a server replays nothing, and only joins a running
+ * cluster. The former logs and RECOVERING are deleted only after the replica has caught up.
  *
- * <p><b>Invariants.</b> The simulation's {@code Invariants} checks these after each step.
+ * <p><b>Invariants.</b> The simulation's {@code Invariants} checks these throughout each simulated history.
  * <ul>
- *   <li>A peer ID never votes after losing its log, because a server that starts without logs gets a new ID
- *       ({@code RaftDirectory#keepOrRenew}).
+ *   <li>A peer ID votes only with the log with which it was added. A server that starts without any log gets a new ID
+ *       ({@code RaftDirectory#keepOrRenew}). A removed replica may return under its old ID with an empty log, but only
+ *       through a new addition.
  *   <li>No second cluster forms without a recovery ({@code BootstrapPlanner#decide},
  *       {@code BootstrapPlanner#requireAwaited}).
  *   <li>The only copy of an acknowledged write is never deleted ({@code LifecycleRunner#isExcluded},
  *       {@code RaftDirectory#requireDispensable}).
- *   <li>Only the operator undoes a removal. A removed replica waits for an invitation ({@code Lifecycle#search}), and a
- *       replacement is rejected if its predecessor was removed ({@code Membership#replace}).
+ *   <li>Only the operator undoes a removal from the cluster. A removed replica waits for an invitation
+ *       ({@code Lifecycle#search}), and a replacement is rejected if its predecessor was removed
+ *       ({@code Membership#replace}).
  * </ul>
  *
  * <p>Successive configurations also differ by at most one voter, so their quorums overlap.
- * {@code ReplicationGroup#setMembers} enforces that, and {@code RaftRulesTest} checks it.
+ * {@code ReplicationGroup#setMembers} enforces that, and {@code RaftRulesTest} checks the overlap.
  *
  * <p><b>Threads.</b> One worker at a time runs a replica's rounds. State changes and the actions that must precede them
  * hold the runner's monitor. Calls to other servers do not, and their result is dropped if the state has changed

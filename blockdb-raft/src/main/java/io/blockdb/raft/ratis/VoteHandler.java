@@ -69,7 +69,7 @@ final class VoteHandler {
      * candidate may have its entries. In Raft, only the term and the log decide a vote.
      *
      * <p>This method is stricter: the candidate's term and log must both be newer than the voter's. The voter therefore
-     * has not voted in that term, and never votes for a member whose removal is in the voter's log.
+     * has not voted in that term, and never votes for a removed member whose log is only a prefix of the voter's.
      */
     private static boolean voteForUnknown(RaftServer.Division division, RequestVoteRequestProto request)
             throws IOException {

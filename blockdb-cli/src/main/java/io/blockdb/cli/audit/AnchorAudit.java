@@ -29,16 +29,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds one ledger against checkpoints from outside. Any checkpoint counts against the ledger, because a key may have
- * been rotated since the auditor got it. Only one with the trusted signatures counts for it.
+ * Audits one ledger against checkpoints that anchors or the auditor have kept. The caller adds all evidence, then calls
+ * {@link #judge} and {@link #result}.
  *
- * <p>No failure ends an audit. It is recorded as something that was not checked, and the other evidence is still read.
+ * <p>Any checkpoint that the ledger does not extend shows tampering, whoever signed it, because a key may have been
+ * rotated since the auditor obtained the public keys. Only a checkpoint with the trusted signatures counts as proof
+ * that the history is unchanged.
  *
- * <p>Threading: one thread at a time.
+ * <p>An I/O failure never aborts an audit. It is reported as "not audited", and the remaining evidence is still read.
+ *
+ * <p>Threading: not thread-safe.
  */
 final class AnchorAudit {
     private static final int SHOWN_MAX = 10;
-    /** The database keeps only the first stamp of each hour. */
+    /** The interval between stored time stamps: the database keeps only the first stamp of each hour. */
     private static final Duration STAMP_SPACING = Duration.ofHours(1);
 
     private final AuditedLedger ledger;
@@ -51,19 +55,30 @@ final class AnchorAudit {
     private final List<Problem> problems = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
     private final Set<String> failures = new HashSet<>();
-    /** The roots that the trusted keys have signed, by size. Two for one size convict without the database. */
+    /**
+     * The Merkle roots that the trusted keys have signed, by block count. Two different roots for one count prove
+     * tampering even if the database cannot be read.
+     */
     private final Map<Long, Hash> signedRoots = new HashMap<>();
 
-    /** For each memory that was read, the number of blocks of its checkpoint. */
-    private final Map<AuditMemory, Long> recalled = new HashMap<>();
+    /**
+     * For each file of earlier audit results that was read, the block count of its checkpoint; 0 if the file does not
+     * exist.
+     */
+    private final Map<AuditMemory, Long> rememberedSizes = new HashMap<>();
 
-    /** Of each kind, the largest checkpoint that trusted signers have signed, but too few. */
+    /** For each kind of evidence, the largest checkpoint that has trusted signatures, but fewer than the threshold. */
     private final Map<Kind, Uncounted> belowThreshold = new EnumMap<>(Kind.class);
 
-    /** Why the stamps cannot be compared with those of earlier audits, or null. */
-    private @Nullable String forgotten;
+    /**
+     * The reason why the time stamps cannot be compared with those of earlier audits, or null if nothing prevents that.
+     */
+    private @Nullable String stampMemoryProblem;
 
-    /** Later blocks may have an anchor that came after the evidence was read. */
+    /**
+     * The ledger's block count when the audit began. Only these blocks must be anchored, because later ones may have
+     * been anchored after the evidence was read.
+     */
     private long blocksAtStart;
 
     private long blocks;
@@ -72,6 +87,7 @@ final class AnchorAudit {
     private boolean timesReadable = true;
     private long warnings;
 
+    /** A checkpoint that contradicts the ledger, whether it has the trusted signatures, and the message to report. */
     private record Conflict(Checkpoint checkpoint, boolean trusted, String text) {}
 
     private record Uncounted(long size, String where, String reason) {
@@ -80,14 +96,15 @@ final class AnchorAudit {
         }
     }
 
-    /** Reading that may fail. */
+    /** An action of the audit that may fail with an I/O error. */
     interface Step {
         void run() throws IOException;
     }
 
     AnchorAudit(AuditedLedger ledger, CheckpointVerifier trusted, AuditRules rules, Instant now, ErrorOutput messages) {
         this.ledger = ledger;
-        // The audit compares the ledger with each checkpoint and with each end of a key. That links the two.
+        // Accept retired keys without a consistency proof. The audit checks that the ledger extends both the checkpoint
+        // and the tree at which the key ends, which proves the same.
         this.trusted = trusted.forThePast((checkpoint, end) -> true);
         this.rules = rules;
         this.now = now;
@@ -112,29 +129,37 @@ final class AnchorAudit {
         return ledger;
     }
 
-    /** The number of blocks that the ledger has shown. */
+    /** Returns the ledger's block count as last read, or 0 if the ledger could not be read. */
     long blocks() {
         return blocks;
     }
 
-    /** The largest checkpoint that the ledger continues, or null. */
+    /** Returns the largest checkpoint so far that the ledger extends, or null if there is none. */
     @Nullable
     Checkpoint largest() {
         return largest;
     }
 
+    /** Returns whether a checkpoint has been found that contradicts the ledger or another signed checkpoint. */
     boolean isConvicted() {
         return conflict != null;
     }
 
-    // ---- Taking evidence
+    // ---- Adding evidence
 
-    /** The findings of a kind of evidence. From now on, the audit fails unless it proves something. */
+    /**
+     * Returns the findings for a kind of evidence, and creates them on the first call. Once they exist, the audit fails
+     * unless that kind of evidence proves something.
+     */
     AuditSource source(Kind kind) {
         return sources.computeIfAbsent(kind, AuditSource::new);
     }
 
-    /** Compares the checkpoint that an earlier audit has ended with. On request, goes on from its findings. */
+    /**
+     * Checks that the ledger extends the checkpoint with which an earlier audit ended.
+     *
+     * @param resume whether to reuse that audit's findings if they still apply, so that only newer evidence is read
+     */
     void recall(AuditMemory memory, boolean resume) {
         AuditMemory.Findings earlier;
         try {
@@ -148,7 +173,7 @@ final class AnchorAudit {
             }
             return;
         }
-        recalled.put(memory, earlier == null ? 0 : earlier.last().treeSize());
+        rememberedSizes.put(memory, earlier == null ? 0 : earlier.last().treeSize());
         if (earlier == null
                 || !memory.compare(this, earlier)
                 || !resume
@@ -157,24 +182,24 @@ final class AnchorAudit {
             return;
         }
         AuditSource source = earlier.source();
-        // A lock is read again each time.
+        // The object lock of a checkpoint in a bucket can expire, so every audit reads it again.
         if (source.kind != Kind.BUCKET) {
             source.binding = source.last;
         }
         sources.put(source.kind, source);
     }
 
-    /** Stores the findings for the next audit, unless something was changed or not checked. */
+    /** Saves the findings for the next audit, unless this audit found tampering or could not check something. */
     void remember(AuditMemory memory) {
         if (!failures.isEmpty() || conflict != null || problems.stream().anyMatch(AnchorAudit::isChange)) {
             return;
         }
         AuditSource source = source(memory.kind());
-        long seen = recalled.getOrDefault(memory, 0L);
+        long seen = rememberedSizes.getOrDefault(memory, 0L);
         if (seen > (source.last == null ? 0 : source.last.size())) {
             note("An earlier audit has found block " + (seen - 1) + " in the " + source.kind
                     + ", and that checkpoint is gone. The ledger still continues it, and it stays remembered");
-        } else if (forgotten == null || memory.kind() != Kind.STAMPS) {
+        } else if (stampMemoryProblem == null || memory.kind() != Kind.STAMPS) {
             try {
                 memory.write(id(), source, now);
             } catch (IOException e) {
@@ -188,16 +213,22 @@ final class AnchorAudit {
         }
     }
 
-    /** The operator keeps the stamps, and can get new ones for another history. Only an auditor's memory shows that. */
+    /**
+     * Records why the time stamps cannot be compared with those of earlier audits. The operator stores the stamps, and
+     * can obtain new ones for a rewritten history, which only the auditor's saved results would reveal.
+     */
     void lacksMemory(String why) {
-        forgotten = why;
+        stampMemoryProblem = why;
     }
 
     private static boolean isChange(Problem problem) {
         return problem.verdict() == Verdict.CHANGED;
     }
 
-    /** Reads a part of a kind of evidence. If that fails, the audit is not complete, and goes on. */
+    /**
+     * Runs an action that reads evidence of the given kind. An I/O failure marks that evidence as incomplete, and is
+     * reported under the name {@code what} instead of being thrown.
+     */
     void attempt(Kind kind, String what, Step step) {
         try {
             step.run();
@@ -208,19 +239,21 @@ final class AnchorAudit {
     }
 
     /**
-     * Compares a checkpoint, and counts it as evidence. Those of a bucket and of stamps come in the order of their
-     * sizes.
+     * Compares a checkpoint with the ledger and, if it is consistent and trusted, counts it as evidence. Checkpoints
+     * from a bucket and from time stamps must be added in ascending order of size.
      *
-     * @param lockedUntil when its lock in a bucket ends; null if it has none
+     * @param where describes the checkpoint's location, for messages
+     * @param lockedUntil when the checkpoint's object lock in a bucket expires; null if it has no lock
      */
     void add(Kind kind, String where, DatedCheckpoint found, @Nullable Instant lockedUntil) {
-        String untrusted = distrust(found.checkpoint());
+        String untrusted = untrustedReason(found.checkpoint());
         if (!compare(kind, where, found.checkpoint(), untrusted == null) || found.size() == 0) {
             return;
         }
-        if (untrusted != null && refusal(trusted.ofAnySigner(), found.checkpoint()) != null) {
-            if (refusal(trusted.withoutEnds().ofAnySigner(), found.checkpoint()) == null) {
-                // The list has the key, and ends it earlier. No other list would help.
+        if (untrusted != null && rejectionReason(trusted.ofAnySigner(), found.checkpoint()) != null) {
+            if (rejectionReason(trusted.withoutEnds().ofAnySigner(), found.checkpoint()) == null) {
+                // The key list has the signing key, but retires it before this checkpoint. So omit the advice to use a
+                // key list.
                 warn(where + " does not count: " + untrusted);
             } else {
                 warnOfSignatures(where, untrusted);
@@ -235,7 +268,8 @@ final class AnchorAudit {
             source.date(found);
         }
         if (untrusted != null) {
-            // The database may have had fewer members then. The anchor still shows when these blocks existed.
+            // The checkpoint has too few trusted signatures, perhaps because the cluster had fewer members then. Its
+            // anchor still shows when these blocks existed.
             belowThreshold.merge(kind, new Uncounted(found.size(), where, untrusted), Uncounted::larger);
             return;
         }
@@ -251,7 +285,10 @@ final class AnchorAudit {
         warn(where + " does not count: " + reason + ". After a rotation, give the output of 'key list' as --key");
     }
 
-    /** Whether the ledger was shown to continue a checkpoint. If it was shown not to, it is convicted. */
+    /**
+     * Returns true if the ledger provably extends a checkpoint. Returns false if the two conflict, which is recorded as
+     * tampering, or if they cannot be compared.
+     */
     boolean compare(Kind kind, String where, Checkpoint checkpoint) {
         return compare(kind, where, checkpoint, isTrusted(checkpoint));
     }
@@ -268,7 +305,7 @@ final class AnchorAudit {
             source(kind).complete = false;
             unchecked("the ledger", e);
             if (signedBefore != null && !signedBefore.equals(checkpoint.root())) {
-                convict(where, checkpoint, "another checkpoint of that size has the root " + signedBefore);
+                recordConflict(where, checkpoint, "another checkpoint of that size has the root " + signedBefore);
             }
             return false;
         }
@@ -284,17 +321,17 @@ final class AnchorAudit {
         if (size > blocks) {
             Checkpoint before = ledger.refresh();
             blocks = ledger.blocks();
-            // The proofs so far lead to the checkpoint before.
+            // All earlier consistency proofs lead to the server's previous checkpoint, so the new one must extend it.
             if (before != null && !ledger.continues(before)) {
-                convict("the checkpoint that the server has shown first", before, "the ledger has others");
+                recordConflict("the checkpoint that the server has shown first", before, "the ledger has others");
             }
         }
         if (size > blocks) {
-            convict(where, checkpoint, "the ledger has only " + CountFormat.format(blocks));
+            recordConflict(where, checkpoint, "the ledger has only " + CountFormat.format(blocks));
             return false;
         }
         if (!ledger.continues(checkpoint)) {
-            convict(where, checkpoint, "the ledger has others");
+            recordConflict(where, checkpoint, "the ledger has others");
             return false;
         }
         if (largest == null || size > largest.treeSize()) {
@@ -303,8 +340,11 @@ final class AnchorAudit {
         return true;
     }
 
-    /** The smallest checkpoint is reported, but one that anybody could have made never hides a signed one. */
-    private void convict(String where, Checkpoint checkpoint, String found) {
+    /**
+     * Records a checkpoint that conflicts with the ledger. Only one conflict is reported: a checkpoint with trusted
+     * signatures takes precedence over one that anyone could have forged, and then the smallest wins.
+     */
+    private void recordConflict(String where, Checkpoint checkpoint, String found) {
         boolean signed = isTrusted(checkpoint);
         if (conflict == null
                 || (signed == conflict.trusted()
@@ -318,11 +358,11 @@ final class AnchorAudit {
     }
 
     private boolean isTrusted(Checkpoint checkpoint) {
-        return distrust(checkpoint) == null;
+        return untrustedReason(checkpoint) == null;
     }
 
-    /** Why the signatures of a checkpoint do not count, or null. */
-    private @Nullable String distrust(Checkpoint checkpoint) {
+    /** Returns the reason why a checkpoint's signatures are not trusted, or null if they are. */
+    private @Nullable String untrustedReason(Checkpoint checkpoint) {
         try {
             trusted.verify(checkpoint);
             return null;
@@ -331,8 +371,9 @@ final class AnchorAudit {
         }
     }
 
-    // ---- The times of blocks
+    // ---- Block timestamps
 
+    /** Runs a check of block timestamps, unless a conflict has been found or an earlier attempt to read them failed. */
     private void withTimes(Step step) {
         try {
             if (timesReadable && conflict == null) {
@@ -353,7 +394,10 @@ final class AnchorAudit {
         return found.time();
     }
 
-    /** Times never go back, so the newest and the oldest of the blocks that an anchor adds stand for all of them. */
+    /**
+     * Checks whether the blocks that an anchored checkpoint newly covers are post-dated or were anchored late. Block
+     * timestamps never decrease, so checking the newest and the oldest of these blocks suffices.
+     */
     private void compareTimes(AuditSource source, long size, Instant anchored) throws IOException {
         Instant newest = timeOf(size - 1);
         if (rules.isAhead(newest, anchored)) {
@@ -361,7 +405,8 @@ final class AnchorAudit {
         }
         DatedCheckpoint previous = source.dated;
         long from = previous == null ? 0 : previous.size();
-        // Only the newest checkpoint of a witness is known, not the first that covered a block.
+        // Witnesses cannot show late anchoring: only their newest checkpoint is known, not the first that covered a
+        // block.
         if (size <= from || source.kind == Kind.WITNESSES) {
             return;
         }
@@ -378,7 +423,10 @@ final class AnchorAudit {
         }
     }
 
-    /** The first of these heights whose block is dated later; {@code to} if there is none. */
+    /**
+     * Returns the first height from {@code from} (inclusive) to {@code to} (exclusive) whose block is dated after
+     * {@code time}, or {@code to} if there is none. Uses binary search.
+     */
     private long firstAfter(Instant time, long from, long to) throws IOException {
         long low = from;
         long high = to;
@@ -399,7 +447,10 @@ final class AnchorAudit {
         problems.add(new Problem(verdict, text));
     }
 
-    /** Records what could not be checked. Each reason is said once. */
+    /**
+     * Reports that {@code what} could not be checked because of an I/O failure. Each distinct failure message is
+     * reported only once.
+     */
     void unchecked(String what, IOException failure) {
         String reason = failure.getMessage() == null ? failure.toString() : failure.getMessage();
         if (failures.add(reason) && failures.size() <= SHOWN_MAX) {
@@ -407,22 +458,28 @@ final class AnchorAudit {
         }
     }
 
-    /** Adds a sentence to the verdict that does not change it. */
+    /** Adds an explanatory sentence to the result, without affecting the verdict. */
     void note(String text) {
         notes.add(text);
     }
 
-    /** Reports something that proves nothing either way. */
+    /**
+     * Prints a warning about evidence that neither proves nor disproves anything. After {@link #SHOWN_MAX} warnings,
+     * further ones are only counted.
+     */
     void warn(String text) {
         if (++warnings <= SHOWN_MAX) {
             messages.warning(Text.printable(text));
         }
     }
 
-    /** Judges what the evidence covers, and its times. Call it once, when all evidence is added. */
+    /**
+     * Evaluates the collected evidence: whether it covers all blocks that are due, and whether block timestamps agree
+     * with the anchors' times. Call this once, after all evidence has been added.
+     */
     void judge() {
         try {
-            judgeEnds();
+            checkKeyEnds();
         } catch (IOException e) {
             unchecked("the roots of the key list", e);
         }
@@ -432,8 +489,8 @@ final class AnchorAudit {
                 warnOfSignatures(uncounted.where(), uncounted.reason());
             }
             if (conflict == null) {
-                judgeCover(source);
-                judgeGaps(source);
+                checkCoverage(source);
+                checkTimeGaps(source);
             }
             AuditSource.Remembered earlier = source.remembered;
             if (earlier != null) {
@@ -447,13 +504,17 @@ final class AnchorAudit {
         } else if (sources.keySet().equals(Set.of(Kind.KEPT))) {
             note("Not checked: the times of the blocks, because a kept checkpoint has none");
         } else if (blocksAtStart > 0) {
-            withTimes(this::judgeNewestBlock);
+            withTimes(this::checkNewestBlockTime);
         }
     }
 
-    private void judgeEnds() throws IOException {
+    /**
+     * Checks that the ledger extends each tree at which the key list retires a key, and that the key list accepts the
+     * ledger's newest checkpoint.
+     */
+    private void checkKeyEnds() throws IOException {
         for (KeyEnd end : trusted.ends()) {
-            // This throws for a ledger that cannot be read, which is not an empty one.
+            // Read the block count again, so that an unreadable ledger throws instead of appearing empty.
             blocks = ledger.blocks();
             if (end.size() > blocks || !ledger.continues(end.size(), end.root())) {
                 report(
@@ -464,10 +525,13 @@ final class AnchorAudit {
                 return;
             }
         }
-        // A stolen key may end at a root that the thief's copy has too.
+        // Matching roots are not enough: an attacker's copy may also contain the root at which a compromised key ends.
+        // So check who signed the newest checkpoint.
         Checkpoint newest = trusted.ends().isEmpty() ? null : ledger.signed();
-        String tooLate = newest == null ? null : refusal(trusted.ofAnySigner(), newest);
-        if (newest != null && tooLate != null && refusal(trusted.withoutEnds().ofAnySigner(), newest) == null) {
+        String tooLate = newest == null ? null : rejectionReason(trusted.ofAnySigner(), newest);
+        if (newest != null
+                && tooLate != null
+                && rejectionReason(trusted.withoutEnds().ofAnySigner(), newest) == null) {
             report(
                     Verdict.CHANGED,
                     "The history was changed, or this is an older copy: the key list refuses the ledger's newest"
@@ -475,7 +539,7 @@ final class AnchorAudit {
         }
     }
 
-    private static @Nullable String refusal(CheckpointVerifier verifier, Checkpoint checkpoint) {
+    private static @Nullable String rejectionReason(CheckpointVerifier verifier, Checkpoint checkpoint) {
         try {
             verifier.verify(checkpoint);
             return null;
@@ -484,7 +548,7 @@ final class AnchorAudit {
         }
     }
 
-    private void judgeNewestBlock() throws IOException {
+    private void checkNewestBlockTime() throws IOException {
         Instant dated = timeOf(blocksAtStart - 1);
         if (rules.isAhead(dated, now)) {
             report(
@@ -494,7 +558,8 @@ final class AnchorAudit {
         }
     }
 
-    private void judgeCover(AuditSource source) {
+    /** Checks that a kind of evidence protects every block that is older than {@code --max-age}. */
+    private void checkCoverage(AuditSource source) {
         if (!source.complete) {
             return;
         }
@@ -518,7 +583,8 @@ final class AnchorAudit {
         }
         String open = "Nothing after block " + binding.height() + " is proved by the " + source.kind;
         Instant due = now.minus(rules.maxAge());
-        // The operator chooses the time of a block, and when to send a checkpoint. So both must be recent.
+        // The operator controls both block timestamps and when checkpoints are sent. So the last anchor and the first
+        // unanchored block must both be recent.
         if (anchored.isBefore(due)) {
             report(Verdict.UNPROVED, open + ", and that checkpoint is older than --max-age");
             return;
@@ -536,10 +602,10 @@ final class AnchorAudit {
         });
     }
 
-    private void judgeGaps(AuditSource source) {
+    private void checkTimeGaps(AuditSource source) {
         TimeGap ahead = source.ahead;
         if (ahead != null) {
-            judgeGap(
+            reportTimeGap(
                     ahead,
                     rules.failsIfAhead(ahead.anchored()),
                     Verdict.MISDATED,
@@ -548,7 +614,7 @@ final class AnchorAudit {
         }
         TimeGap late = source.late;
         if (late != null && source.complete) {
-            judgeGap(
+            reportTimeGap(
                     late,
                     rules.failsIfLate(late.anchored(), now),
                     Verdict.UNPROVED,
@@ -557,10 +623,10 @@ final class AnchorAudit {
         }
     }
 
-    private void judgeGap(TimeGap gap, boolean fails, Verdict verdict, String relation) {
+    private void reportTimeGap(TimeGap gap, boolean fails, Verdict verdict, String relation) {
         String text = "Block " + gap.height() + " is dated " + seconds(gap.dated()) + ", " + relation;
         if (fails && rules.isAhead(gap.dated(), now)) {
-            // Each new block gets that time too, so there is no end to accept yet.
+            // The timestamp is still in the future, and new blocks inherit it, so --since cannot excuse it yet.
             report(verdict, text);
         } else if (fails) {
             report(
@@ -576,8 +642,8 @@ final class AnchorAudit {
         if (warnings > SHOWN_MAX) {
             messages.warning("and " + CountFormat.format(warnings - SHOWN_MAX) + " more");
         }
-        if (forgotten != null) {
-            String text = "whether the stamps are replaced between two audits: " + forgotten;
+        if (stampMemoryProblem != null) {
+            String text = "whether the stamps are replaced between two audits: " + stampMemoryProblem;
             if (sources.keySet().equals(Set.of(Kind.STAMPS))) {
                 report(Verdict.NOT_AUDITED, "Not audited: " + text + ", or give a --checkpoint that you kept");
             } else {

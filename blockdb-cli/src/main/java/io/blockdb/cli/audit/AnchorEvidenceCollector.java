@@ -24,12 +24,12 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetches what the anchors have, and hands it to the audit of a ledger.
+ * Fetches checkpoints from the anchors that the command line names, and adds them to the audit of a ledger.
  *
- * @param bucket the locked bucket, or null
- * @param stampRoots the trusted certificates of time stamps; empty if stamps are not audited
- * @param witnesses the witnesses, or null
- * @param kept checkpoints that the auditor has, by the name of their file
+ * @param bucket the S3 bucket with locked checkpoints, or null if no bucket is audited
+ * @param stampRoots the trusted root certificates of time-stamping authorities; empty if time stamps are not audited
+ * @param witnesses the source of witness cosignatures, or null if they are not audited
+ * @param kept the checkpoints that the auditor has saved, by file name
  */
 record AnchorEvidenceCollector(
         @Nullable AnchorBucket bucket,
@@ -37,10 +37,13 @@ record AnchorEvidenceCollector(
         @Nullable WitnessEvidence witnesses,
         Map<String, Checkpoint> kept) {
     private static final int READS_AT_ONCE = 16;
-    /** After this many reads in a row have got no answer, the bucket counts as down. A refusal is an answer. */
+    /**
+     * The number of consecutive failed reads after which the bucket is considered unreachable. A read that the bucket
+     * rejects does not count as failed.
+     */
     private static final int FAILURES_MAX = 2 * READS_AT_ONCE;
 
-    /** The versions of one size stay together, the earliest first. */
+    /** Orders object versions by checkpoint size, with which their names begin, and then by time, earliest first. */
     private static final Comparator<Bucket.Version> ORDER = Comparator.comparing(
                     (Bucket.Version version) -> version.name().split("-", 2)[0])
             .thenComparing(Bucket.Version::time, Comparator.nullsFirst(Comparator.naturalOrder()));
@@ -80,14 +83,14 @@ record AnchorEvidenceCollector(
                 if (failures >= FAILURES_MAX) {
                     throw new IOException("it has stopped answering, with " + (all.size() - from) + " versions left");
                 }
-                List<Bucket.Version> some = all.subList(from, Math.min(all.size(), from + READS_AT_ONCE));
+                List<Bucket.Version> batch = all.subList(from, Math.min(all.size(), from + READS_AT_ONCE));
                 List<CompletableFuture<Optional<AnchorBucket.LockedCheckpoint>>> reads = new ArrayList<>();
-                for (Bucket.Version each : some) {
+                for (Bucket.Version each : batch) {
                     reads.add(CompletableFuture.completedFuture(each)
                             .thenComposeAsync(version -> Task.now(() -> read(bucket, version)), readers));
                 }
-                for (int i = 0; i < some.size(); i++) {
-                    failures = addVersion(bucket, some.get(i), reads.get(i), audit) ? 0 : failures + 1;
+                for (int i = 0; i < batch.size(); i++) {
+                    failures = addVersion(bucket, batch.get(i), reads.get(i), audit) ? 0 : failures + 1;
                 }
             }
         } finally {
@@ -100,7 +103,10 @@ record AnchorEvidenceCollector(
         return Optional.ofNullable(version.deleteMarker() ? null : bucket.read(version.name(), version.id()));
     }
 
-    /** Returns whether the bucket has answered. */
+    /**
+     * Waits for one object version to be read, and adds its checkpoint to the audit. Returns whether the bucket
+     * responded, even if with a rejection.
+     */
     private static boolean addVersion(
             AnchorBucket bucket,
             Bucket.Version version,

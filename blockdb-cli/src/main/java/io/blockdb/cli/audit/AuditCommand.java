@@ -52,7 +52,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code audit}: holds the database against what its anchors have. */
+/**
+ * The {@code audit} command, which checks each ledger of a database against the checkpoints that anchors or the auditor
+ * have kept.
+ */
 @Command(
         name = "audit",
         description = "Check the ledger for tampering against its anchored checkpoints.",
@@ -179,7 +182,10 @@ public final class AuditCommand extends SentenceCommand {
         }
     }
 
-    /** The bucket and the stamps grow with the ledger's life. Empty if the user has no home directory. */
+    /**
+     * Returns the stores for the audit results of the bucket and of the time stamps. That evidence grows with the
+     * ledger's age, so it is audited incrementally. The list is empty if the user has no home directory.
+     */
     private List<AuditMemory> memories(AnchorEvidenceCollector evidence, AuditRules rules) {
         Path state = StateDirectory.of(session().streams());
         List<AuditMemory> memories = new ArrayList<>();
@@ -253,7 +259,7 @@ public final class AuditCommand extends SentenceCommand {
         AuditResult audit(int shard, LedgerId ledger);
     }
 
-    /** The audit of all ledgers. */
+    /** One execution of the command, which audits every ledger of the database. */
     private final class Run {
         private final Keyring keyring;
         private final AnchorEvidenceCollector evidence;
@@ -279,21 +285,22 @@ public final class AuditCommand extends SentenceCommand {
             try {
                 heads = AuditedLedger.Remote.heads(server);
             } catch (IOException e) {
-                return each(keyring.ledgers(), (shard, ledger) -> {
-                    AnchorAudit audit = collect(alone(server, ledger), ledger);
+                return auditEach(keyring.ledgers(), (shard, ledger) -> {
+                    AnchorAudit audit = collect(fetchSingleLedger(server, ledger), ledger);
                     audit.unchecked("which ledgers the server has", e);
                     return finish(audit);
                 });
             }
-            return each(heads.stream().map(head -> head.origin().ledgerId()).toList(), (shard, ledger) -> {
-                AnchorAudit audit = collect(new AuditedLedger.Remote(server, heads.get(shard)), ledger);
-                audit.note("Not checked: the values, and the blocks between the checkpoints."
-                        + " An audit of the directory reads them");
-                return finish(audit);
-            });
+            return auditEach(
+                    heads.stream().map(head -> head.origin().ledgerId()).toList(), (shard, ledger) -> {
+                        AnchorAudit audit = collect(new AuditedLedger.Remote(server, heads.get(shard)), ledger);
+                        audit.note("Not checked: the values, and the blocks between the checkpoints."
+                                + " An audit of the directory reads them");
+                        return finish(audit);
+                    });
         }
 
-        private static AuditedLedger alone(RemoteDatabase server, LedgerId ledger) {
+        private static AuditedLedger fetchSingleLedger(RemoteDatabase server, LedgerId ledger) {
             try {
                 return new AuditedLedger.Remote(server, AuditedLedger.Remote.head(server, ledger));
             } catch (IOException e) {
@@ -314,15 +321,20 @@ public final class AuditCommand extends SentenceCommand {
             } catch (IOException e) {
                 ShardLayout layout = shards.layout();
                 if (layout == null) {
-                    return each(keyring.ledgers(), (shard, ledger) -> unreadable(ledger, e));
+                    return auditEach(keyring.ledgers(), (shard, ledger) -> unreadable(ledger, e));
                 }
                 ledgers = layout.ledgers();
             }
-            return each(ledgers, (shard, ledger) -> inShard(directory, shards, shard, ledger));
+            return auditEach(ledgers, (shard, ledger) -> inShard(directory, shards, shard, ledger));
         }
 
-        /** The keys say which ledgers there must be, and the database says which there are. */
-        private List<AuditResult> each(List<LedgerId> present, ShardAuditor action) {
+        /**
+         * Audits each ledger that {@code --key} names. A ledger that the database lacks is reported as changed, and a
+         * ledger without a key as not audited.
+         *
+         * @param present the ledgers that the database has, in shard order
+         */
+        private List<AuditResult> auditEach(List<LedgerId> present, ShardAuditor action) {
             List<AuditResult> results = new ArrayList<>();
             for (LedgerId ledger : keyring.ledgers()) {
                 int shard = present.indexOf(ledger);
@@ -369,7 +381,7 @@ public final class AuditCommand extends SentenceCommand {
         private AuditResult unreadable(LedgerId ledger, IOException reason) {
             AnchorAudit audit = collect(new AuditedLedger.Unreadable(reason), ledger);
             if (reason instanceof CorruptionException) {
-                damaged(audit, reason.getMessage());
+                reportCorruption(audit, reason.getMessage());
             }
             return finish(audit);
         }
@@ -389,7 +401,10 @@ public final class AuditCommand extends SentenceCommand {
             }
         }
 
-        /** The tree and the index are derived files, so the blocks themselves must give the root as well. */
+        /**
+         * Verifies all files of a shard, and recomputes the anchored root from the blocks. The comparisons so far used
+         * the Merkle tree file, which like the index is only derived data.
+         */
         private void verify(ShardDirectories shards, int shard, AnchorAudit audit) {
             Checkpoint anchored = audit.largest();
             List<RootClaim> claims = anchored == null
@@ -403,16 +418,16 @@ public final class AuditCommand extends SentenceCommand {
                             }
                         });
                 if (!report.valid()) {
-                    damaged(audit, report.failures().get(0));
+                    reportCorruption(audit, report.failures().get(0));
                 }
             } catch (CorruptionException e) {
-                damaged(audit, e.getMessage());
+                reportCorruption(audit, e.getMessage());
             } catch (IOException e) {
                 audit.unchecked("the files", e);
             }
         }
 
-        private static void damaged(AnchorAudit audit, @Nullable Object how) {
+        private static void reportCorruption(AnchorAudit audit, @Nullable Object how) {
             audit.report(Verdict.CHANGED, "The files were changed or are damaged, see 'verify': " + how);
         }
     }

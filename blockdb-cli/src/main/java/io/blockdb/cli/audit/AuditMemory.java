@@ -22,19 +22,21 @@ import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What earlier audits have found in one bucket, or in the stamps: one file of properties for each ledger.
+ * Saves and loads the results of earlier audits of one bucket, or of the time stamps, so that audits are incremental.
+ * Each ledger has one properties file.
  *
- * <p>Threading: any thread; several processes may share the files.
+ * <p>Threading: thread-safe; several processes may share the files.
  *
- * @param directory where the files are
- * @param address tells this evidence from other evidence of its kind
- * @param terms all that the findings depend on. Under other terms only the remembered checkpoint counts
+ * @param directory the directory of the files
+ * @param address distinguishes evidence of the same kind: the bucket's URL, or empty for time stamps
+ * @param terms the audit settings on which the results depend. If they change, only the saved checkpoint is used
  */
 record AuditMemory(Path directory, AuditSource.Kind kind, String address, String terms) {
     /**
-     * The findings of an earlier audit.
+     * The saved findings of an earlier audit.
      *
-     * @param sameTerms whether they were made under the terms of this one
+     * @param last the largest checkpoint that the audit verified
+     * @param sameTerms whether that audit had the same settings as the current one
      */
     record Findings(AuditSource source, Checkpoint last, boolean sameTerms) {}
 
@@ -43,7 +45,7 @@ record AuditMemory(Path directory, AuditSource.Kind kind, String address, String
                 ledger + "." + kind + "-" + SignedNote.hashOf(address).substring(0, 16));
     }
 
-    /** Null if nothing is remembered. */
+    /** Loads the saved findings for a ledger, or returns null if there are none. */
     @Nullable
     Findings read(LedgerId ledger) throws IOException {
         Properties stored = new Properties();
@@ -68,7 +70,9 @@ record AuditMemory(Path directory, AuditSource.Kind kind, String address, String
     }
 
     /**
-     * As {@link AnchorAudit#compare}. A forger can record a restore too, so only the auditor may give the memory up.
+     * Returns whether the ledger extends the saved checkpoint, and records a conflict in the audit if not. A restore
+     * that the ledger records is no excuse, because a forger can record one too: only the auditor may discard the saved
+     * file.
      */
     boolean compare(AnchorAudit audit, Findings earlier) {
         Path file = file(audit.id());
@@ -95,7 +99,10 @@ record AuditMemory(Path directory, AuditSource.Kind kind, String address, String
         return Instant.parse(stored.getProperty(name, ""));
     }
 
-    /** Stores the findings, if the largest checkpoint is binding: the next audit begins there. */
+    /**
+     * Saves the findings for a ledger. Does nothing unless the largest checkpoint protects its blocks (see
+     * {@link AuditSource#binding}), because the next audit resumes from that checkpoint.
+     */
     void write(LedgerId ledger, AuditSource source, Instant now) throws IOException {
         if (source.first == null
                 || source.last == null

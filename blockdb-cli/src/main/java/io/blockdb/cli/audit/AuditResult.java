@@ -17,15 +17,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@code audit} has found for one ledger.
+ * The result of the {@code audit} command for one ledger.
  *
- * @param ledger its id
- * @param problems all reasons against {@code UNCHANGED}; the constructor puts the worst first
- * @param notes what else the reader must know to judge the verdict, as sentences
- * @param blocks how many blocks the ledger has; 0 if that is unknown
- * @param sources the kinds of evidence that have a valid checkpoint
- * @param anchored the first checkpoint that the ledger does not continue, or null
- * @param signed what the ledger has signed in its place, or null
+ * @param ledger the ledger's id
+ * @param problems every reason why the verdict is not {@code UNCHANGED}; the constructor sorts them, worst first
+ * @param notes sentences that qualify the verdict without changing it
+ * @param blocks the ledger's block count; 0 if it is unknown
+ * @param sources the findings for each kind of evidence that has a valid checkpoint
+ * @param anchored the anchored checkpoint that conflicts with the ledger; null if there is no conflict
+ * @param signed the ledger's own newest checkpoint, for comparison; null if there is no conflict, or it is unavailable
  */
 record AuditResult(
         LedgerId ledger,
@@ -35,7 +35,7 @@ record AuditResult(
         List<AuditSource> sources,
         @Nullable Checkpoint anchored,
         @Nullable Checkpoint signed) {
-    /** The results, the worst last. */
+    /** The outcomes of an audit, from best to worst. */
     enum Verdict {
         UNCHANGED(ExitCode.DONE),
         NOT_AUDITED(ExitCode.COULD_NOT),
@@ -55,7 +55,7 @@ record AuditResult(
         }
     }
 
-    /** A reason for a verdict, as a sentence. */
+    /** One problem that the audit found: the verdict that it causes, and a sentence for the user. */
     record Problem(Verdict verdict, String text) {}
 
     AuditResult {
@@ -64,7 +64,7 @@ record AuditResult(
                 .toList();
     }
 
-    /** A result without evidence. */
+    /** Returns a result with a single problem, for a ledger whose evidence was not read. */
     static AuditResult of(LedgerId ledger, Verdict verdict, String problem) {
         return new AuditResult(ledger, List.of(new Problem(verdict, problem)), List.of(), 0, List.of(), null, null);
     }

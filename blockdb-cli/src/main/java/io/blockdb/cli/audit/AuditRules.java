@@ -5,15 +5,16 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an auditor demands of the times and the locks of the anchors.
+ * The auditor's requirements for how promptly blocks are anchored, and for how long checkpoints stay locked.
  *
- * @param maxAge how long a block may wait for an anchor
- * @param minLock how long from now a checkpoint in a bucket must stay locked
- * @param since the times of anchors from then on decide; null for the default
+ * @param maxAge the longest time that a block may remain unanchored
+ * @param minLock the minimum remaining time of the object lock on a checkpoint in a bucket
+ * @param since the earliest anchor time at which a late anchor or a post-dated block fails the audit; null for the
+ *     defaults of {@link #failsIfAhead} and {@link #failsIfLate}
  */
 record AuditRules(
         Duration maxAge, Duration minLock, @Nullable Instant since) {
-    /** How far the clocks of the database, an anchor and the auditor may differ. */
+    /** The tolerated clock skew between the database, an anchor and the auditor. */
     static final Duration SKEW = Duration.ofMinutes(5);
 
     boolean isAhead(Instant dated, Instant seen) {
@@ -24,12 +25,18 @@ record AuditRules(
         return dated.plus(maxAge).plus(SKEW).isBefore(anchored);
     }
 
-    /** Whether a block that was dated ahead of this anchor fails the audit. It may have freed a value for good. */
+    /**
+     * Returns whether a block that is dated later than its anchor's time fails the audit. By default it always does,
+     * because a clock that was ahead may have ended a retention period early, and erasure is permanent.
+     */
     boolean failsIfAhead(Instant anchored) {
         return since == null || !anchored.isBefore(since);
     }
 
-    /** Whether it fails the audit that this anchor came late. By default an outage does not do that for ever. */
+    /**
+     * Returns whether a late anchor with the given time fails the audit. By default only one within the last
+     * {@code maxAge} does, so that an outage does not fail all later audits.
+     */
     boolean failsIfLate(Instant anchored, Instant now) {
         return !anchored.isBefore(since == null ? now.minus(maxAge) : since);
     }

@@ -9,12 +9,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one kind of evidence shows about one ledger: the trusted checkpoints that the ledger continues, and their times.
+ * Accumulates what one kind of evidence shows about one ledger: the trusted checkpoints that the ledger extends, and
+ * when they were anchored.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class AuditSource {
-    /** The kinds of evidence. */
+    /**
+     * The places from which an audit gets checkpoints. {@code KEPT} stands for the auditor's own {@code --checkpoint}
+     * files.
+     */
     enum Kind {
         BUCKET("bucket"),
         KEPT("kept checkpoints"),
@@ -33,7 +37,7 @@ final class AuditSource {
         }
     }
 
-    /** A checkpoint, and when an anchor had it. Not every anchor knows a time. */
+    /** A checkpoint and the time at which an anchor accepted it. The time is null if the source provides none. */
     record DatedCheckpoint(Checkpoint checkpoint, @Nullable Instant time) {
         long size() {
             return checkpoint.treeSize();
@@ -47,7 +51,10 @@ final class AuditSource {
             return time == null ? "" : before + seconds(time) + after;
         }
 
-        /** Of two of one size the earlier one proves more. */
+        /**
+         * Returns whether this checkpoint has the same size as the other but an earlier anchor time, which is stronger
+         * evidence.
+         */
         private boolean isEarlierCopyOf(DatedCheckpoint other) {
             return size() == other.size() && time != null && other.time != null && time.isBefore(other.time);
         }
@@ -64,14 +71,17 @@ final class AuditSource {
         }
     }
 
-    /** A block whose own time does not fit the time of its anchor. */
+    /** A mismatch between a block's timestamp ({@code dated}) and the time at which the block was anchored. */
     record TimeGap(long height, Instant dated, Instant anchored) {
         static TimeGap newer(@Nullable TimeGap known, TimeGap found) {
             return known == null || found.anchored.isAfter(known.anchored) ? found : known;
         }
     }
 
-    /** What an earlier audit has checked. */
+    /**
+     * A summary of an earlier audit: when it ran, how many checkpoints it had verified, and the block count of the
+     * largest.
+     */
     record Remembered(Instant time, long checkpoints, long blocks) {}
 
     final Kind kind;
@@ -84,32 +94,41 @@ final class AuditSource {
     @Nullable
     DatedCheckpoint last;
 
-    /** The largest checkpoint that protects its blocks. In a bucket that needs a lock. */
+    /**
+     * The largest checkpoint that protects its blocks against rewriting, or null. A checkpoint in a bucket qualifies
+     * only if its object lock lasts beyond {@code --min-lock}.
+     */
     @Nullable
     DatedCheckpoint binding;
 
     @Nullable
     Instant lockedUntil;
 
-    /** The largest checkpoint that dates its blocks. For that, one trusted signer is enough. */
+    /**
+     * The largest checkpoint whose anchor time was compared with block timestamps, or null. One trusted signer suffices
+     * for that, whatever the threshold.
+     */
     @Nullable
     DatedCheckpoint dated;
 
-    /** The time of the newest block of {@link #dated}, if it was read. */
+    /** The timestamp of the newest block that {@link #dated} covers, or null if it was not read. */
     @Nullable
     Instant lastBlockTime;
 
-    /** The newest anchor that came late, and the newest that covers a block from its future. */
+    /** The most recent case of a block that was anchored later than {@code --max-age} allows, or null. */
     @Nullable
     TimeGap late;
 
+    /** The most recent case of a block that is dated later than its anchor, or null. */
     @Nullable
     TimeGap ahead;
 
     @Nullable
     Remembered remembered;
 
-    /** Whether all of this evidence was read and compared. Only then does its absence mean something. */
+    /**
+     * Whether all evidence of this kind was read and compared. Only then is a missing checkpoint reported as a problem.
+     */
     boolean complete = true;
 
     AuditSource(Kind kind) {
@@ -120,7 +139,10 @@ final class AuditSource {
         return time.truncatedTo(ChronoUnit.SECONDS);
     }
 
-    /** The number of blocks up to which an earlier audit has read this evidence. */
+    /**
+     * Returns the block count up to which an earlier audit has checked this evidence, or 0 if this audit starts from
+     * the beginning.
+     */
     long rememberedBlocks() {
         return remembered == null ? 0 : remembered.blocks();
     }
@@ -141,7 +163,11 @@ final class AuditSource {
         }
     }
 
-    /** @param until when its lock ends; null if it needs none */
+    /**
+     * Records a checkpoint that protects its blocks, if it improves on {@link #binding}.
+     *
+     * @param until when the checkpoint's object lock expires; null if it needs no lock
+     */
     void bind(DatedCheckpoint found, @Nullable Instant until) {
         if (found.replacesLargest(binding)) {
             binding = found;
@@ -149,7 +175,7 @@ final class AuditSource {
         }
     }
 
-    /** One line for people; empty without a checkpoint. */
+    /** Returns a one-line summary for the text report, or an empty string if no checkpoint was counted. */
     String summary() {
         if (first == null || last == null) {
             return "";

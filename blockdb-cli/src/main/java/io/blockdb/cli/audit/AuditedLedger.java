@@ -23,43 +23,58 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One ledger as {@code audit} reads it, in a directory or on a server.
+ * The read access that the {@code audit} command needs to one ledger, in a directory or on a server.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: implementations need not be thread-safe.
  */
 interface AuditedLedger {
-    /** The number of blocks. */
+    /** Returns the ledger's block count. */
     long blocks() throws IOException;
 
-    /** Moves to the present. Returns the checkpoint to which the proofs so far have led, or null without proofs. */
+    /**
+     * Advances to the ledger's current state. Returns the server's previous checkpoint, to which all consistency proofs
+     * so far have led, or null if the ledger is read directly.
+     */
     @Nullable
     Checkpoint refresh() throws IOException;
 
-    /** Whether the first blocks have the root of a checkpoint. The ledger must have that many. */
+    /**
+     * Returns whether the ledger extends a checkpoint. The ledger must have at least as many blocks as the checkpoint.
+     */
     default boolean continues(Checkpoint checkpoint) throws IOException {
         return continues(checkpoint.treeSize(), checkpoint.root());
     }
 
-    /** Whether the first blocks have a root. The ledger must have that many. */
+    /**
+     * Returns whether the ledger's first {@code size} blocks have the given Merkle root. The ledger must have at least
+     * that many blocks.
+     */
     boolean continues(long size, Hash root) throws IOException;
 
-    /** The time of a block that the ledger has. */
+    /** Returns the timestamp of the block at a height, which must exist. */
     BlockTime timeOf(long height) throws IOException;
 
-    /** The newest checkpoint that the ledger has signed; null if it has none, or it cannot be read. */
+    /** Returns the ledger's newest signed checkpoint, or null if there is none or it cannot be read. */
     @Nullable
     Checkpoint signed();
 
-    /** As {@link AnchorFiles#newest}. */
+    /**
+     * Returns the newest checkpoint that each anchor has accepted, largest first, according to the database's own
+     * files.
+     */
     List<AnchoredCheckpoint> newest() throws IOException;
 
-    /** A page of {@link AnchorFiles#stamps}. */
+    /**
+     * Returns a page of the stored hourly time stamps whose checkpoints have more than {@code after} blocks, smallest
+     * first. An empty page marks the end.
+     */
     List<AnchoredCheckpoint> stamps(long after) throws IOException;
 
     /**
-     * The time in the header of a block.
+     * The timestamp in a block's header.
      *
-     * @param under the checkpoint whose tree was proved to have that header; null if it was read from the ledger itself
+     * @param under the checkpoint whose tree provably includes that header; null if the header was read directly from
+     *     the ledger
      */
     record BlockTime(Instant time, @Nullable Checkpoint under) {
         BlockTime(long micros, @Nullable Checkpoint under) {
@@ -67,7 +82,10 @@ interface AuditedLedger {
         }
     }
 
-    /** A ledger that cannot be read. Its anchors may still contradict one another. */
+    /**
+     * Stands in for a ledger that cannot be read, so that the audit can still find anchored checkpoints that contradict
+     * each other.
+     */
     record Unreadable(IOException reason) implements AuditedLedger {
         @Override
         public long blocks() throws IOException {
@@ -105,11 +123,14 @@ interface AuditedLedger {
         }
     }
 
-    /** A ledger that is open for reading. */
+    /** A ledger that is read directly from a data directory. */
     record Local(BlockDb db, AnchorFiles files) implements AuditedLedger {
         private static final int PAGE = 500;
 
-        /** A damaged ledger opens with the blocks before the damage. It is not a shorter one. */
+        /**
+         * Returns the block count, or throws if the ledger is corrupt. A corrupt ledger opens with only the blocks
+         * before the corruption, and must not be mistaken for a shorter one.
+         */
         @Override
         public long blocks() throws IOException {
             db.engine().requireWhole();
@@ -152,9 +173,12 @@ interface AuditedLedger {
         }
     }
 
-    /** A server, which must prove that its newest checkpoint continues each older one. */
+    /** A ledger on a server, which must supply a consistency proof from each older checkpoint to its newest one. */
     final class Remote implements AuditedLedger {
-        /** After this many proofs in a row have failed, no other is asked for. Each failure can take a while. */
+        /**
+         * The number of consecutive failed requests after which no more proofs are requested, because each failure can
+         * be slow.
+         */
         private static final int FAILURES_MAX = 3;
 
         private final RemoteDatabase server;
@@ -171,12 +195,15 @@ interface AuditedLedger {
             this.head = head;
         }
 
-        /** The ledgers of a server, each with a checkpoint that covers all its writes. */
+        /** Fetches one checkpoint for each of the server's ledgers, covering all writes so far. */
         static List<Checkpoint> heads(RemoteDatabase server) throws IOException {
             return send(server, AnchorCalls.heads());
         }
 
-        /** Such a checkpoint of one ledger. A server gives it also while another shard is down. */
+        /**
+         * Fetches a checkpoint that covers all writes of one ledger. Unlike {@link #heads}, this works while another
+         * shard is down.
+         */
         static Checkpoint head(RemoteDatabase server, LedgerId ledger) throws IOException {
             Checkpoint head = send(server.ledger(ledger, false)::checkpoint);
             if (!head.origin().ledgerId().equals(ledger)) {
@@ -189,7 +216,10 @@ interface AuditedLedger {
             return send(() -> server.execute(call));
         }
 
-        /** Some refusals arrive as the engine's unchecked exceptions. None of them may end an audit. */
+        /**
+         * Sends a request, and converts unchecked exceptions to {@link IOException}. Some of the server's rejections
+         * arrive as unchecked engine exceptions, which must not abort the audit.
+         */
         private static <T> T send(Request<T> request) throws IOException {
             try {
                 return request.send();
@@ -198,14 +228,14 @@ interface AuditedLedger {
             }
         }
 
-        private <T> T limited(Request<T> request) throws IOException {
+        private <T> T sendWithFailureLimit(Request<T> request) throws IOException {
             if (failure != null && failures >= FAILURES_MAX) {
                 throw failure;
             }
             try {
-                T answer = request.send();
+                T response = request.send();
                 failures = 0;
-                return answer;
+                return response;
             } catch (IOException e) {
                 failures++;
                 failure = e;
@@ -225,7 +255,7 @@ interface AuditedLedger {
         @Override
         public Checkpoint refresh() throws IOException {
             Checkpoint before = head;
-            Checkpoint now = limited(() -> head(server, ledger));
+            Checkpoint now = sendWithFailureLimit(() -> head(server, ledger));
             if (now.treeSize() > head.treeSize()) {
                 head = now;
             }
@@ -235,16 +265,19 @@ interface AuditedLedger {
         @Override
         public boolean continues(long from, Hash root) throws IOException {
             long to = head.treeSize();
-            // The sizes in the answer are the server's word.
+            // Use only the hashes of the response. The tree sizes that the server states are not trusted.
             List<Hash> path = from == to || from == 0
                     ? List.of()
-                    : limited(() -> send(server, proofs.consistency(from, to)))
+                    : sendWithFailureLimit(() -> send(server, proofs.consistency(from, to)))
                             .proof()
                             .path();
             return new ConsistencyProof(from, to, path).proves(root, head.root());
         }
 
-        /** A receipt has the header and its path. The list of blocks only says which receipt to ask for. */
+        /**
+         * Reads a block's timestamp from a receipt, which proves the block's header. The server's unverified block
+         * listing is used only to choose the receipt.
+         */
         @Override
         public BlockTime timeOf(long height) throws IOException {
             try {

@@ -24,15 +24,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What witnesses have cosigned. The database keeps their signatures, but its operator can drop them, and a backup has
- * none. So a witness can also be asked itself.
+ * Collects the checkpoints that witnesses have cosigned. The database stores the cosignatures, but its operator can
+ * delete them, and backups lack them, so witnesses can also be queried directly.
  *
- * @param policy which witnesses must have signed
- * @param addresses of the witnesses to ask
+ * @param policy specifies which witnesses must have signed
+ * @param addresses the URLs of the witnesses to query
  */
 record WitnessEvidence(WitnessPolicy policy, List<URI> addresses) {
-    private static final int NOTE_MAX = 64 << 10;
-    private static final int PATIENCE_SECONDS = 30;
+    private static final int NOTE_BYTES_MAX = 64 << 10;
+    private static final int TIMEOUT_SECONDS = 30;
 
     void collect(AnchorAudit audit) {
         AuditSource source = audit.source(Kind.WITNESSES);
@@ -41,18 +41,21 @@ record WitnessEvidence(WitnessPolicy policy, List<URI> addresses) {
             audit.attempt(
                     Kind.WITNESSES,
                     "a witness",
-                    () -> take(
-                            audit, "the checkpoint at the witness " + address, ask(address, audit.origin()), cosigned));
+                    () -> addCosigned(
+                            audit,
+                            "the checkpoint at the witness " + address,
+                            fetchCheckpoint(address, audit.origin()),
+                            cosigned));
         }
         audit.attempt(Kind.WITNESSES, "the cosignatures that the database keeps", () -> {
             for (AnchoredCheckpoint each : audit.ledger().newest()) {
                 Checkpoint kept = EndorsedNotes.covering(List.of(each), 0, new Wanted(true, false));
                 if (kept != null) {
-                    take(audit, "a cosigned checkpoint", kept, cosigned);
+                    addCosigned(audit, "a cosigned checkpoint", kept, cosigned);
                 }
             }
         });
-        String refusal = "";
+        String rejection = "";
         for (Checkpoint each : cosigned) {
             try {
                 Instant time = policy.verify(each).stream()
@@ -62,17 +65,21 @@ record WitnessEvidence(WitnessPolicy policy, List<URI> addresses) {
                                 ProofException.Step.CHECKPOINT, "no witness of the policy has signed"));
                 audit.add(Kind.WITNESSES, "a cosigned checkpoint", new DatedCheckpoint(each, time), null);
             } catch (ProofException e) {
-                refusal = e.reason();
+                rejection = e.reason();
             }
         }
-        // The fastest witness is often ahead of the quorum.
-        if (source.last == null && !refusal.isEmpty()) {
-            audit.warn("the cosigned checkpoints do not count: " + refusal);
+        // Warn only if no checkpoint met the policy: the fastest witness often has a checkpoint that lacks a quorum so
+        // far.
+        if (source.last == null && !rejection.isEmpty()) {
+            audit.warn("the cosigned checkpoints do not count: " + rejection);
         }
     }
 
-    /** Each witness has only its own signature, so the notes of one checkpoint are joined for the quorum. */
-    private static void take(AnchorAudit audit, String where, Checkpoint found, List<Checkpoint> cosigned) {
+    /**
+     * Adds a checkpoint to {@code cosigned} if the ledger extends it. Each witness returns only its own cosignature, so
+     * the signatures on copies of one checkpoint are merged to reach the quorum.
+     */
+    private static void addCosigned(AnchorAudit audit, String where, Checkpoint found, List<Checkpoint> cosigned) {
         if (!audit.compare(Kind.WITNESSES, where, found)) {
             return;
         }
@@ -89,16 +96,16 @@ record WitnessEvidence(WitnessPolicy policy, List<URI> addresses) {
         cosigned.add(found);
     }
 
-    private static Checkpoint ask(URI witness, String origin) throws IOException {
+    private static Checkpoint fetchCheckpoint(URI witness, String origin) throws IOException {
         URI address =
                 URI.create(witness.toString().replaceFirst("/*$", "/" + SignedNote.hashOf(origin) + "/checkpoint"));
         byte[] none = new byte[0];
         try {
             byte[] note = Task.await(CompletableFuture.completedFuture(address)
                     .thenComposeAsync(each -> Task.now(() -> get(each)))
-                    .completeOnTimeout(none, PATIENCE_SECONDS, TimeUnit.SECONDS));
+                    .completeOnTimeout(none, TIMEOUT_SECONDS, TimeUnit.SECONDS));
             if (note.length == 0) {
-                throw new IOException("no checkpoint has come within " + PATIENCE_SECONDS + " s");
+                throw new IOException("no checkpoint has come within " + TIMEOUT_SECONDS + " s");
             }
             Checkpoint checkpoint = Checkpoint.parse(note);
             if (!checkpoint.origin().toString().equals(origin)) {
@@ -119,7 +126,7 @@ record WitnessEvidence(WitnessPolicy policy, List<URI> addresses) {
                 throw new IOException("it has answered " + connection.getResponseCode() + ", expected 200");
             }
             try (InputStream in = connection.getInputStream()) {
-                return in.readNBytes(NOTE_MAX);
+                return in.readNBytes(NOTE_BYTES_MAX);
             }
         } finally {
             connection.disconnect();

@@ -17,7 +17,7 @@ import java.io.IOException;
 import java.util.Base64;
 import java.util.List;
 
-/** Shows what a bundle proves. */
+/** Formats a verified bundle, the receipts of one transaction, as text or JSON. */
 final class BundleReport {
     private BundleReport() {}
 

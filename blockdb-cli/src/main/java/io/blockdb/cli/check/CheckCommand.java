@@ -35,7 +35,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 
-/** {@code check}: recognises a proof, and hands it to the command for its kind. */
+/** The {@code check} command, which detects the kind of a proof file and delegates to the command for that kind. */
 @Command(
         name = "check",
         description = "Check a receipt, evidence file or other proof offline.",
@@ -132,7 +132,7 @@ public final class CheckCommand extends RecordsCommand {
         String file = files.get(files.size() - 1);
         try (ProofInput input = new ProofInput(session(), file)) {
             ProofKind kind = ProofKind.of(input);
-            refuseOtherOptions(kind, input.name());
+            rejectInapplicableOptions(kind, input.name());
             List<GrowthProof> proofs = proofs();
             return switch (kind) {
                 case RECEIPT, BUNDLE ->
@@ -158,20 +158,20 @@ public final class CheckCommand extends RecordsCommand {
     }
 
     /**
-     * Gives the question that an evidence file must answer, from the one that it has. Null if the command line asks
-     * none.
+     * Returns a function that maps the query stored in an evidence file to the query that the user expects, or null if
+     * the command line specifies no query. With filters alone, the file's table and period are kept.
      */
     private @Nullable UnaryOperator<EvidenceQuestion> question() {
-        if (!table.given() && !asked.namesKeys() && text("--at") == null) {
+        if (!table.given() && !asked.namesKeys() && rawOption("--at") == null) {
             return filters.given() ? filters::appliedTo : null;
         }
         EvidenceQuestion whole = wholeQuestion();
-        return answered -> whole;
+        return storedQuestion -> whole;
     }
 
     private EvidenceQuestion wholeQuestion() {
-        String key = text("--get");
-        String prefix = text("--prefix");
+        String key = rawOption("--get");
+        String prefix = rawOption("--prefix");
         if (key != null && prefix != null) {
             throw new UsageException("--get cannot be combined with --prefix");
         }
@@ -181,22 +181,25 @@ public final class CheckCommand extends RecordsCommand {
         try {
             return filters.question(
                     new EvidenceSelection(table.toRead(), key != null, bytes),
-                    moment("--from"),
-                    moment("--to"),
-                    moment("--at"),
+                    pointInTime("--from"),
+                    pointInTime("--to"),
+                    pointInTime("--at"),
                     Map.of());
         } catch (IllegalArgumentException | TypeConversionException e) {
             throw new UsageException(String.valueOf(e.getMessage()));
         }
     }
 
-    /** These options are declared for a proof of state, where they mean something else. */
-    private @Nullable String text(String option) {
+    /**
+     * Returns the unparsed value of an option, or null if it is absent. Options such as {@code --from} are declared for
+     * state proofs, and must be interpreted differently for an evidence file.
+     */
+    private @Nullable String rawOption(String option) {
         return spec().commandLine().getParseResult().matchedOptionValue(option, null);
     }
 
-    private @Nullable ReadPoint moment(String option) {
-        String text = text(option);
+    private @Nullable ReadPoint pointInTime(String option) {
+        String text = rawOption(option);
         AtOption at = text == null ? null : new AtOption.Converter().convert(text);
         if (at != null && at.source() != null) {
             throw new UsageException(
@@ -240,7 +243,7 @@ public final class CheckCommand extends RecordsCommand {
         }
     }
 
-    private void refuseOtherOptions(ProofKind kind, String name) {
+    private void rejectInapplicableOptions(ProofKind kind, String name) {
         if (files.size() > 1 && kind != ProofKind.CONSISTENCY) {
             throw new UsageException(name + " is " + kind + ": check one file at a time");
         }

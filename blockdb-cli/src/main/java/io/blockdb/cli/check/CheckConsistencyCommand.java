@@ -26,7 +26,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code check-consistency}: checks offline that one checkpoint's ledger grew out of another's. */
+/** The {@code check-consistency} command, which verifies offline that one checkpoint extends another. */
 @Command(
         name = "check-consistency",
         description = "Check that a ledger extends an earlier checkpoint.",
@@ -104,14 +104,15 @@ public final class CheckConsistencyCommand extends SentenceCommand {
             if (old.treeSize() == newer.treeSize() && !old.root().equals(newer.root())) {
                 throw new ProofException(ProofException.Step.CONSISTENCY, evidence(trusted, old, newer));
             }
-            // The newer checkpoint vouches for the older one, whoever has signed that.
+            // Accept even a retired key's signature on the older checkpoint, because the proof links it to the newer
+            // one.
             trusted.withoutEnds().verify(old);
             trusted.verify(newer);
             proof.verify(old, newer);
             retired.noteOlderKeys(List.of(newer));
             return print(old, newer, retired, format);
         } catch (ProofException e) {
-            return refuse(retired.explained(e), format);
+            return reportInvalid(retired.explained(e), format);
         }
     }
 
@@ -123,7 +124,10 @@ public final class CheckConsistencyCommand extends SentenceCommand {
         }
     }
 
-    /** The proofs of a file that has one, or one for each checkpoint that a retired key has signed. */
+    /**
+     * Parses all consistency proofs in a file. There are several if {@code prove-consistency} wrote one for each
+     * checkpoint that a retired key has signed.
+     */
     static List<GrowthProof> parseAll(ProofInput input) throws IOException {
         List<GrowthProof> proofs = new ArrayList<>();
         try {
@@ -148,13 +152,16 @@ public final class CheckConsistencyCommand extends SentenceCommand {
         return Checkpoint.parse(note);
     }
 
-    /** The message for two checkpoints of the same size with different roots. */
+    /**
+     * Returns the error message for two checkpoints with the same size but different roots. The message names any
+     * trusted key that has signed both.
+     */
     static String evidence(CheckpointVerifier trusted, Checkpoint one, Checkpoint other) {
-        List<String> convicted =
+        List<String> equivocatingKeyIds =
                 trusted.convicted(one, other).stream().map(VerifierKey::keyId).toList();
-        return convicted.isEmpty()
+        return equivocatingKeyIds.isEmpty()
                 ? "the two checkpoints have the same size but different roots; none of the given keys has signed both"
-                : "EVIDENCE OF TAMPERING: key " + String.join(", ", convicted)
+                : "EVIDENCE OF TAMPERING: key " + String.join(", ", equivocatingKeyIds)
                         + " has signed two different histories of " + CountFormat.format(one.treeSize(), "block")
                         + ". Keep both checkpoints";
     }
@@ -175,7 +182,7 @@ public final class CheckConsistencyCommand extends SentenceCommand {
         return ExitCode.DONE;
     }
 
-    private int refuse(ProofException e, OutputFormat format) throws IOException {
+    private int reportInvalid(ProofException e, OutputFormat format) throws IOException {
         if (format == OutputFormat.JSON) {
             try (Rows rows = Rows.object(out(), COLUMNS, false)) {
                 rows.add(false, null, null, null, e.getMessage());

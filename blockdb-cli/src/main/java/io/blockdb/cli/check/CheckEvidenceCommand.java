@@ -33,7 +33,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Parameters;
 
-/** {@code check-evidence}: checks an evidence file offline, without running anything of it. */
+/**
+ * The {@code check-evidence} command, which verifies an evidence file offline without executing the verifier that the
+ * file contains.
+ */
 @Command(
         name = "check-evidence",
         description = "Check an evidence file offline against a trusted public key.",
@@ -63,7 +66,7 @@ public final class CheckEvidenceCommand extends RecordsCommand {
 
     private List<KeptCheckpoint> kept = List.of();
     private List<Claim> required = List.of();
-    private @Nullable UnaryOperator<EvidenceQuestion> asked;
+    private @Nullable UnaryOperator<EvidenceQuestion> expectedQuestion;
 
     public CheckEvidenceCommand() {}
 
@@ -72,13 +75,13 @@ public final class CheckEvidenceCommand extends RecordsCommand {
             TrustedKeys keys,
             EndorsementPolicyOptions demanded,
             List<KeptCheckpoint> kept,
-            @Nullable UnaryOperator<EvidenceQuestion> asked,
+            @Nullable UnaryOperator<EvidenceQuestion> expectedQuestion,
             List<Claim> required) {
         this.file = file;
         this.keys = keys;
         this.demanded = demanded;
         this.kept = kept;
-        this.asked = asked;
+        this.expectedQuestion = expectedQuestion;
         this.required = required;
     }
 
@@ -109,7 +112,8 @@ public final class CheckEvidenceCommand extends RecordsCommand {
                     demands.witnessed() || demands.stamped() ? evidence.parts() : List.<Evidence.Part>of()) {
                 Checkpoint anchored = endorsed(part, demands);
                 compared.addAll(EndorsementPolicyOptions.lines(demands.verify(anchored)));
-                // A time stamp alone would be given to a fork too.
+                // Only witnesses show that the history was not rewritten: a time-stamping authority would stamp a fork
+                // too.
                 covered.put(anchored.origin().ledgerId(), demands.witnessed() ? anchored.treeSize() : 0);
             }
             for (KeptCheckpoint each : kept) {
@@ -125,7 +129,7 @@ public final class CheckEvidenceCommand extends RecordsCommand {
             messages().line("  " + Text.printable(retired.explained(e).reason()));
             return ExitCode.NO;
         }
-        if (asked != null && !answers(evidence.answer(), asked)) {
+        if (expectedQuestion != null && !answers(evidence.answer(), expectedQuestion)) {
             return ExitCode.NO;
         }
         EvidenceRows rows = new EvidenceRows(evidence);
@@ -189,7 +193,8 @@ public final class CheckEvidenceCommand extends RecordsCommand {
 
     private boolean answers(@Nullable Answer answer, UnaryOperator<EvidenceQuestion> expected) {
         if (answer == null) {
-            // All other options of an evidence file apply to a receipt too.
+            // Find the query option that the user gave. Apart from --require, query options are the only ones that
+            // evidence files take and receipts do not.
             String option = spec().commandLine().getParseResult().matchedOptions().stream()
                     .map(OptionSpec::longestName)
                     .filter(name -> ProofKind.RECEIPT.refuses(name) && !name.equals("--require"))
@@ -209,19 +214,25 @@ public final class CheckEvidenceCommand extends RecordsCommand {
         return same;
     }
 
-    /** The checkpoint of each ledger in the file. */
+    /** Returns the checkpoint of each ledger in an evidence file. */
     public static List<Checkpoint> heads(Evidence evidence) {
         return evidence.parts().stream().map(part -> part.beginning().head()).toList();
     }
 
-    /** The largest anchored checkpoint that meets the demands. It must cover all that the part shows. */
+    /**
+     * Returns the largest anchored checkpoint that has the required cosignatures and time stamp, and covers every block
+     * on which one ledger's part of the file relies.
+     *
+     * @throws ProofException if there is no such checkpoint
+     */
     private static Checkpoint endorsed(Evidence.Part part, Demands demands) throws ProofException {
         long newest = part.revisions().stream()
                 .mapToLong(each -> (each.erasure() == null ? each.entry() : each.erasure()).height())
                 .max()
                 .orElse(0);
-        // An answer also says that there was no other write. An anchor from before its second root does not vouch for
-        // that. Totals are usually younger than every anchor, so they only leave the last claim open.
+        // A query result also claims that there were no other writes, so the anchor must cover the table root that
+        // proves this. It need not cover the signed totals, which are usually newer than every anchor: that only leaves
+        // the not-rewritten claim open.
         Answer.Period period = part.period();
         if (period != null) {
             newest = Math.max(newest, Math.max(period.start() - 1, period.rootHeight()));

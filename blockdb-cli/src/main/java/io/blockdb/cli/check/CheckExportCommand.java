@@ -28,7 +28,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code check-export}: checks a proof export offline, with public keys alone. */
+/**
+ * The {@code check-export} command, which verifies the output of {@code export --proofs} offline, using only public
+ * keys.
+ */
 @Command(
         name = "check-export",
         description = "Check a proof export offline against the public key.",
@@ -60,7 +63,7 @@ public final class CheckExportCommand extends SentenceCommand {
     private static final byte[] GZIP_MAGIC = {0x1f, (byte) 0x8b};
     private static final int BUFFER_SIZE = 256 << 10;
 
-    /** Enough for a line with the largest value, its key and its leaf data in base64. */
+    /** The maximum line length in characters: enough for the largest value, its key and its leaf data in base64. */
     private static final int LINE_LENGTH_MAX = 32 << 20;
 
     @Parameters(index = "0", paramLabel = "FILE", description = "The export; - reads standard input.")
@@ -110,7 +113,7 @@ public final class CheckExportCommand extends SentenceCommand {
         return ProofFile.unreadable(file, "a proof export", problem);
     }
 
-    /** The text of an export, which may be compressed. */
+    /** Returns a reader for an export's text, and decompresses the input if it is in gzip format. */
     static BufferedReader open(BufferedInputStream in) throws IOException {
         boolean compressed = Arrays.equals(ProofInput.peek(in, 2), GZIP_MAGIC);
         return ProofInput.reader(
@@ -124,7 +127,8 @@ public final class CheckExportCommand extends SentenceCommand {
             throw unreadable(new IOException("it is empty"));
         }
         for (; line != null; line = line(in)) {
-            // Saving does not harm the lines of the entries, and they are too many to search.
+            // Repair lines that mail programs or editors may have altered. Entry lines are immune to that, and too
+            // numerous to scan.
             byte[] json = line.startsWith("{\"entry\"") && line.endsWith("}")
                     ? line.getBytes(StandardCharsets.UTF_8)
                     : SavedText.json(line);
@@ -139,7 +143,7 @@ public final class CheckExportCommand extends SentenceCommand {
         return checker.finish();
     }
 
-    /** The next line that is not blank; null at the end of the file. */
+    /** Reads the next non-blank line, or returns null at the end of the file. */
     private @Nullable String line(BufferedReader in) throws IOException {
         StringBuilder line = new StringBuilder(256);
         for (int next; (next = in.read()) >= 0 && (line.isEmpty() || (next != '\n' && next != '\r')); ) {

@@ -38,7 +38,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code check-receipt}: checks a receipt offline, with public keys alone. */
+/**
+ * The {@code check-receipt} command, which verifies a receipt or a transaction's bundle offline, using only public
+ * keys.
+ */
 @Command(
         name = "check-receipt",
         description = "Check a receipt offline against the public key.",
@@ -65,7 +68,7 @@ public final class CheckReceiptCommand extends SentenceCommand {
     static final String VALUE_HELP =
             "Check this file byte for byte as the value. Use it if the receipt omits the value.";
 
-    /** Of a longer value only the beginning is shown. */
+    /** The maximum number of characters of a text value that the report prints. */
     private static final int SHOWN_CHARACTERS = 1000;
 
     private static final int SHOWN_BINARY_BYTES = 32;
@@ -105,10 +108,13 @@ public final class CheckReceiptCommand extends SentenceCommand {
                     + " have the same root.")
     private @Nullable String checkpointFile;
 
-    /** From {@code check}, which never passes without the comparison. This command's own option may end with a note. */
+    /**
+     * The checkpoint of {@code check --checkpoint}, or null. The receipt passes only if it is proved consistent with
+     * this checkpoint. In contrast, {@link #checkpointFile} only causes a note if the sizes differ.
+     */
     private @Nullable KeptCheckpoint kept;
 
-    /** From {@code check}: the file that the entry must record. */
+    /** The file digest of {@code check --digest-of}, which the entry's value must match; null without that option. */
     private @Nullable FileDigest digest;
 
     public CheckReceiptCommand() {}
@@ -151,7 +157,7 @@ public final class CheckReceiptCommand extends SentenceCommand {
             Checkpoint remembered = checkpointFile == null ? null : ProofFile.checkpoint(session(), checkpointFile);
             CheckpointVerifier trusted = keyring.of(signed.origin().ledgerId());
             if (remembered != null) {
-                refuseTwoHistories(remembered, signed, trusted);
+                rejectEquivocation(remembered, signed, trusted);
             }
             ProvedEntry proved = ReceiptVerifier.verify(withValue(receipt, value), trusted);
             compareFile(proved);
@@ -186,7 +192,7 @@ public final class CheckReceiptCommand extends SentenceCommand {
                     + " is the bundle of a transaction");
         }
         for (Bundle.Part part : bundle.parts()) {
-            Checkpoint unused = Checkpoint.parse(part.outcome().checkpoint()); // unreadable is not invalid
+            Checkpoint unused = Checkpoint.parse(part.outcome().checkpoint()); // malformed, not invalid
         }
         ProvedTransaction proved = BundleVerifier.verify(bundle, retired.keyring());
         List<Endorsement> endorsements = new ArrayList<>();
@@ -205,7 +211,10 @@ public final class CheckReceiptCommand extends SentenceCommand {
         return ExitCode.DONE;
     }
 
-    /** Returns the receipt with the value that was given separately. */
+    /**
+     * Returns the receipt with the value of {@code --value} filled in, or unchanged if {@code value} is null. Throws if
+     * the receipt already contains a different value.
+     */
     private static Receipt withValue(Receipt receipt, byte @Nullable [] value) throws IOException, ProofException {
         byte[] own = receipt.value();
         if (value == null) {
@@ -234,10 +243,10 @@ public final class CheckReceiptCommand extends SentenceCommand {
     }
 
     /**
-     * Checks whether one key has signed two different histories. A valid signature of the key on each note is evidence,
-     * even if another line makes a note invalid.
+     * Throws if a trusted key has signed both checkpoints although they conflict (equivocation). A valid signature of
+     * that key on each is sufficient evidence, even if another signature line makes a checkpoint invalid.
      */
-    private static void refuseTwoHistories(Checkpoint remembered, Checkpoint ofReceipt, CheckpointVerifier trusted)
+    private static void rejectEquivocation(Checkpoint remembered, Checkpoint ofReceipt, CheckpointVerifier trusted)
             throws ProofException {
         if (!trusted.convicted(remembered, ofReceipt).isEmpty()) {
             throw new ProofException(
@@ -245,7 +254,10 @@ public final class CheckReceiptCommand extends SentenceCommand {
         }
     }
 
-    /** Compares the receipt's checkpoint with the trusted one. Returns a note on what remains to be proved, or null. */
+    /**
+     * Compares the receipt's checkpoint with the one that the user saved. Returns null if they match, or a note that a
+     * consistency proof is needed if their sizes differ.
+     */
     private @Nullable String compare(Checkpoint remembered, Checkpoint ofReceipt, CheckpointVerifier trusted)
             throws ProofException {
         trusted.verify(remembered);
@@ -299,32 +311,32 @@ public final class CheckReceiptCommand extends SentenceCommand {
 
     private void text(ProvedEntry proved, Endorsement endorsement, List<String> history, byte @Nullable [] value)
             throws IOException {
-        fact("Kind", proved.deletion() ? "deletion" : "put");
-        fact("Table", Text.printable(proved.table().toString()));
-        fact("Key", exactly(proved.key()));
+        printField("Kind", proved.deletion() ? "deletion" : "put");
+        printField("Table", Text.printable(proved.table().toString()));
+        printField("Key", exactly(proved.key()));
         if (!proved.deletion()) {
-            fact(
+            printField(
                     "Value",
                     value == null
                             ? "not verified: the receipt does not contain it"
-                            : "verified, " + CountFormat.format(value.length, "byte") + shown(value));
+                            : "verified, " + CountFormat.format(value.length, "byte") + valuePreview(value));
         }
-        fact(
+        printField(
                 "Author",
                 proved.author().isEmpty()
                         ? "not named"
                         : exactly(Author.parse(proved.author()).describe(null)));
         if (digest != null) {
-            fact("File", DigestOption.sentence(digest, true));
+            printField("File", DigestOption.sentence(digest, true));
         }
-        fact("Time", TableRows.time(proved.timestamp()) + " by the writer's clock");
-        fact("Expires", proved.expiresAt() == 0 ? "never" : TableRows.time(proved.expiresAt()));
-        fact("Sequence", proved.sequence() + (proved.joinedToNext() ? ", written together with the next" : ""));
-        fact(
+        printField("Time", TableRows.time(proved.timestamp()) + " by the writer's clock");
+        printField("Expires", proved.expiresAt() == 0 ? "never" : TableRows.time(proved.expiresAt()));
+        printField("Sequence", proved.sequence() + (proved.joinedToNext() ? ", written together with the next" : ""));
+        printField(
                 "Block",
                 proved.height() + " of "
                         + CountFormat.format(proved.checkpoint().treeSize(), "block"));
-        fact("Ledger", proved.checkpoint().origin().toString());
+        printField("Ledger", proved.checkpoint().origin().toString());
         EndorsementPolicyOptions.text(endorsement, out());
         for (String line : history) {
             out().line("  " + line);
@@ -333,8 +345,11 @@ public final class CheckReceiptCommand extends SentenceCommand {
                         "  Not proved: that there is no newer entry, or that this one has not expired or been erased since.");
     }
 
-    /** What follows the length of a proved value: the value on one line, safe for a terminal. */
-    private static String shown(byte[] value) {
+    /**
+     * Formats a verified value as the suffix of the report's "Value" line: truncated if long, in hex if binary, and
+     * safe for a terminal.
+     */
+    private static String valuePreview(byte[] value) {
         String text = Utf8.decode(value);
         String part = "; --output json has all of it, and it begins";
         if (text == null) {
@@ -357,7 +372,7 @@ public final class CheckReceiptCommand extends SentenceCommand {
         return Text.printable(text.replace("\\", "\\\\"));
     }
 
-    private void fact(String name, String value) throws IOException {
+    private void printField(String name, String value) throws IOException {
         out().line("  %-10s %s".formatted(name + ":", value));
     }
 }

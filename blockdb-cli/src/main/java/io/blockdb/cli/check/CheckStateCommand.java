@@ -38,7 +38,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code check-state}: checks a proof of state offline, against the checker's own question. */
+/**
+ * The {@code check-state} command, which verifies offline that a state proof answers the query that the user specifies.
+ */
 @Command(
         name = "check-state",
         description = "Check a state proof (latest value, non-inclusion, completeness) offline.",
@@ -89,7 +91,11 @@ public final class CheckStateCommand extends RecordsCommand {
         }
     }
 
-    /** @param infer whether the question comes from the file instead of the options */
+    /**
+     * Verifies a state proof, prints its rows and the verdict, and returns the exit code.
+     *
+     * @param infer whether to infer the query from the file, instead of taking it from the options
+     */
     int check(ProofInput input, List<GrowthProof> proofs, boolean infer) throws IOException {
         OutputFormat format = format();
         StateQuestion question = asked.question(table.toRead());
@@ -104,7 +110,8 @@ public final class CheckStateCommand extends RecordsCommand {
                 question = inferQuestion(input, heights, keyring);
             }
             answer = new StateRows(question, session().clock().instant(), false);
-            // Nothing is shown unless all is valid, and a list may not fit into memory. So the file is read twice.
+            // Read the file twice, first to verify and then to print. No row may be printed unless the whole proof is
+            // valid, and the rows may not fit in memory.
             LateRows late = new LateRows(question);
             ends = read(input, question, heights, keyring, answer, revision -> {}, late);
             if (answer.count() > 0 || !late.isEmpty() || format != OutputFormat.TABLE) {
@@ -156,7 +163,8 @@ public final class CheckStateCommand extends RecordsCommand {
     }
 
     /**
-     * A proof does not name its question. This returns the first that its keys suggest and that passes the whole check.
+     * Infers a state proof's query, which the proof does not store. Tries the queries that its keys suggest, and
+     * returns the first for which the whole proof verifies.
      */
     private StateQuestion inferQuestion(ProofInput input, List<Long> heights, Keyring keyring)
             throws IOException, MalformedException, ProofException {
@@ -188,14 +196,15 @@ public final class CheckStateCommand extends RecordsCommand {
             StateRows.Visitor visitor,
             LateRows late)
             throws IOException, MalformedException, ProofException {
-        boolean knowsLate = !late.isEmpty();
-        List<Long> least = asked.atLeast();
+        boolean lateEntriesLoaded = !late.isEmpty();
+        List<Long> minHeights = asked.atLeast();
         Map<LedgerId, StateQuestion> questions = new HashMap<>();
         StatePages pages = new StatePages(ledger -> Objects.requireNonNull(questions.get(ledger)), keyring);
         try (StateFile proofs = new StateFile(input)) {
             for (StateProof proof; (proof = proofs.next()) != null; ) {
                 session().cancellation().check();
-                // The page is checked against the same root, so it cannot gain by naming another shard here.
+                // The root is not verified yet. That is safe, because the page is then checked against it, so a false
+                // shard number fails.
                 StateRoot root = statedRoot(proof);
                 if (asked.at().isEmpty() && !heights.isEmpty() && heights.size() != root.shards()) {
                     throw new ProofException(
@@ -203,23 +212,27 @@ public final class CheckStateCommand extends RecordsCommand {
                             "the file's cut has " + heights.size() + " heights for " + root.shards() + " shards");
                 }
                 long blocks = StateRows.blocks("--at", heights, question, root.shard(), root.shards());
-                long fewest = StateRows.blocks("--at-least", least, question, root.shard(), root.shards());
+                long minBlocks = StateRows.blocks("--at-least", minHeights, question, root.shard(), root.shards());
                 questions.putIfAbsent(
                         keyring.of(proof.receipt()).origin().ledgerId(),
-                        (blocks < 0 ? question : question.at(blocks)).atLeast(Math.max(0, fewest)));
+                        (blocks < 0 ? question : question.at(blocks)).atLeast(Math.max(0, minBlocks)));
                 for (ProvedRevision revision : late.merge(pages.add(proof))) {
                     rows.add(revision, visitor);
                 }
             }
             List<ProvedState> ends = pages.finish();
-            if (!knowsLate) {
+            if (!lateEntriesLoaded) {
                 addLate(proofs, ends, heights, keyring, late);
             }
             return ends;
         }
     }
 
-    /** Checks the late transactions that follow the pages. The next reading of the file adds their rows. */
+    /**
+     * Verifies the bundles and receipts that follow the pages, and adds their entries to {@code late} for the next pass
+     * over the file. They belong to <i>late</i> transactions, which commit within the cross-shard snapshot but write to
+     * another shard after it.
+     */
     private static void addLate(
             StateFile proofs, List<ProvedState> ends, List<Long> heights, Keyring keyring, LateRows late)
             throws ProofException {
@@ -246,7 +259,10 @@ public final class CheckStateCommand extends RecordsCommand {
         }
     }
 
-    /** The height of a shard without a page in the file. Only its keys tell which shard it is. */
+    /**
+     * Returns the snapshot's height in a transaction's home shard, when the file has no page of that shard. The shard's
+     * number is derived from the keys that the transaction wrote there.
+     */
     private static long heightOf(ProvedTransaction.Part home, List<Long> heights, long shards) throws ProofException {
         for (EntryLeaf entry : home.entries()) {
             if (heights.size() == shards && !entry.table().isSystem()) {

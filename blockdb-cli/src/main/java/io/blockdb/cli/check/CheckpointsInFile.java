@@ -15,15 +15,21 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds the checkpoints whose signatures {@code check} needs for a file of any kind. It checks none of them. */
+/**
+ * Extracts from a proof file of any kind the checkpoints whose signatures {@code check} would verify. This class does
+ * not verify them.
+ */
 public final class CheckpointsInFile {
-    /** Within a string, JSON escapes the quotes. So only a field matches. */
+    /**
+     * Matches a JSON field named "checkpoint" or "seal", and captures its value. Text inside a JSON string cannot
+     * match, because its quotes are escaped.
+     */
     private static final Pattern NOTE =
             Pattern.compile("\"(?:checkpoint|seal)\"\\s*:\\s*(\"(?:[^\"\\\\]++|\\\\.)*+\")");
 
     private CheckpointsInFile() {}
 
-    /** The different checkpoints, in the order of the file. */
+    /** Returns the distinct checkpoints in a proof file, in order of appearance. */
     public static List<Checkpoint> of(ProofInput input) throws IOException, MalformedException, ProofException {
         Set<Checkpoint> found = new LinkedHashSet<>();
         switch (ProofKind.of(input)) {

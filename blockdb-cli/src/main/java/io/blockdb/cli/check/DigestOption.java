@@ -11,7 +11,10 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** {@code --digest-of}: a file whose digest is recorded or compared. */
+/**
+ * The {@code --digest-of} option, which names a file whose SHA-256 digest and size are written as a value, or compared
+ * with one.
+ */
 public final class DigestOption {
     @Option(
             names = "--digest-of",
@@ -23,7 +26,7 @@ public final class DigestOption {
         return file != null;
     }
 
-    /** Reads the file; null if none is given. */
+    /** Reads the file and returns its digest, or null if the option is absent. */
     public @Nullable FileDigest read() throws IOException {
         if (file == null) {
             return null;
@@ -33,7 +36,7 @@ public final class DigestOption {
         }
     }
 
-    /** Says that an entry records a file, or that it does not. */
+    /** Returns a sentence for the user that states whether an entry's value matches a file's digest. */
     public static String sentence(FileDigest digest, boolean matches) {
         return "the entry " + (matches ? "records " : "does not record ") + Text.printable(digest.name())
                 + ", which has " + CountFormat.format(digest.size(), "byte") + " and the SHA-256 " + digest.sha256();

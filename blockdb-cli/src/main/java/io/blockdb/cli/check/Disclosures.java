@@ -7,7 +7,7 @@ import io.blockdb.text.Text;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Describes what a checked evidence file shows of the records outside its answer. */
+/** Describes what a verified evidence file discloses about records outside its query result. */
 public final class Disclosures {
     private static final String LABEL = "Reveals:   ";
     private static final int LINES_MAX = 20;
@@ -15,7 +15,10 @@ public final class Disclosures {
 
     private Disclosures() {}
 
-    /** For the maker of a file, who decides whether to hand it out: every key that it shows. */
+    /**
+     * Returns report lines that list every disclosed key, so that the creator of an evidence file can decide whether to
+     * share it.
+     */
     public static List<String> ofKeys(List<RevealedKey> keys) {
         return listed(
                 countOf(keys),
@@ -25,8 +28,8 @@ public final class Disclosures {
     }
 
     /**
-     * For the reader of a file: the number of keys, and the records whose entries it has. It never repeats their
-     * values.
+     * Returns report lines for the recipient of an evidence file: the number of disclosed keys, and any records outside
+     * the result whose entries the file contains. Their values are never printed.
      */
     static List<String> of(Evidence evidence) {
         List<String> lines = new ArrayList<>(List.of(LABEL + countOf(evidence.revealedKeys())));
@@ -51,7 +54,8 @@ public final class Disclosures {
 
     private static List<String> listed(String heading, List<String> keys) {
         List<String> lines = new ArrayList<>(List.of(LABEL + heading + (keys.isEmpty() ? "" : ":")));
-        // A large table reveals dozens for each record. They must not push the verdict off the screen.
+        // A large table discloses dozens of keys per record. Put several on a line, so that the verdict stays on the
+        // screen.
         int perLine = keys.size() > LINES_MAX ? KEYS_PER_LINE : 1;
         for (int first = 0; first < keys.size(); first += perLine) {
             lines.add(" ".repeat(LABEL.length() + 2)

@@ -19,7 +19,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that demand cosignatures and a time stamp, and the report of what has met them. */
+/**
+ * The {@code --witnesses} and {@code --stamp-ca} options, which require cosignatures or a time stamp on a checkpoint.
+ * Also formats those that were found.
+ */
 final class EndorsementPolicyOptions {
     @Option(
             names = "--witnesses",
@@ -49,14 +52,14 @@ final class EndorsementPolicyOptions {
                 : demands.withStamp(PemFile.read(rootsFile).certificates());
     }
 
-    /** Prints a line for each witness and for the stamp. */
+    /** Prints an indented line for each witness cosignature and for the time stamp. */
     static void text(Endorsement found, Output out) throws IOException {
         for (String line : lines(found)) {
             out.line("  " + line);
         }
     }
 
-    /** The lines of {@link #text}, without their indentation. */
+    /** Returns an unindented report line for each witness cosignature and for the time stamp. */
     static List<String> lines(Endorsement found) {
         List<String> lines = new ArrayList<>();
         for (Cosignature each : found.cosignatures()) {

@@ -27,7 +27,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What an evidence file proves, as rows and in words. */
+/** Formats a verified evidence file as table rows and as report text. */
 public record EvidenceRows(Evidence evidence) {
     private static final List<Column> COLUMNS = List.of(
             Column.bytes("key", "KEY"),
@@ -42,7 +42,10 @@ public record EvidenceRows(Evidence evidence) {
             Column.text("by", "BY"),
             Column.bytes("value", "VALUE"));
 
-    /** An answer about a period also says what has happened, at the entries that are its rows. */
+    /**
+     * Returns the output columns. The result of a {@code diff} or {@code log} query has an extra column for the kind of
+     * change.
+     */
     List<Column> columns() {
         return hasPeriod()
                 ? Stream.concat(COLUMNS.stream(), Stream.of(Column.text("kind", "CHANGE")))
@@ -56,8 +59,8 @@ public record EvidenceRows(Evidence evidence) {
     }
 
     /**
-     * Adds a row for each revision of the records in the answer. An erasure follows the revision whose value it has
-     * erased.
+     * Adds a row for each revision of the records in the query result. An erased revision is followed by a row for its
+     * erasure.
      */
     void addTo(Rows rows) throws IOException {
         Map<String, String> names = new HashMap<>();
@@ -108,7 +111,7 @@ public record EvidenceRows(Evidence evidence) {
         rows.add(Arrays.copyOf(cells, columns().size()));
     }
 
-    /** The headline and the four claims. */
+    /** Formats a verdict as text: the headline, followed by the ratings of the four claims. */
     public static String text(Verdict verdict, Style style) {
         String headline = Text.printable(verdict.headline());
         return (verdict.mark() == Verdict.Mark.TICK ? style.good("✓") + headline.substring(1) : headline) + "\n"
@@ -122,7 +125,7 @@ public record EvidenceRows(Evidence evidence) {
                 .count();
     }
 
-    /** How many records it has, and which. */
+    /** Describes the file's contents in a phrase, such as "3 entries of key 'a' in table t". */
     public String contents() {
         EvidenceSelection selection = evidence.selection();
         List<Evidence.Revision> revisions = evidence.revisions();
@@ -160,7 +163,8 @@ public record EvidenceRows(Evidence evidence) {
 
     private String describe(DiffTotals.Sum sum, List<String> currencies) {
         if (sum.unreadable() > 0 && sum.before().signum() == 0 && sum.after().signum() == 0) {
-            // "Difference 0" would be an all-clear for a misspelt field.
+            // Nothing readable was summed. Printing "difference 0" would falsely reassure a user who misspelt the
+            // field.
             return Text.printable(sum.field()) + ": unknown, because of "
                     + CountFormat.format(sum.unreadable(), "unreadable value");
         }
@@ -174,7 +178,10 @@ public record EvidenceRows(Evidence evidence) {
                 + (currencies.size() > 1 ? "; it may mix the currencies " + String.join(", ", currencies) : ""));
     }
 
-    /** What the file is about, and who has signed it. */
+    /**
+     * Returns the report lines that describe the file's query or records, and each ledger's checkpoint, signing key and
+     * anchors.
+     */
     public List<String> details() throws IOException {
         List<String> lines = new ArrayList<>();
         Answer answer = evidence.answer();

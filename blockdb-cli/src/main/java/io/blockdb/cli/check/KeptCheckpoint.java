@@ -12,17 +12,17 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A checkpoint that the user has kept, to compare a receipt or an evidence file with.
+ * A checkpoint that the user saved earlier, with which a receipt or an evidence file must be consistent.
  *
- * @param name its file
- * @param proofs one of them links it to a checkpoint of another size
+ * @param name the name of the checkpoint's file
+ * @param proofs the available consistency proofs, one of which is needed if the two checkpoints differ in size
  */
 record KeptCheckpoint(String name, Checkpoint checkpoint, List<GrowthProof> proofs) {
     /**
-     * Checks that a file belongs to the same history, and returns the line that says so.
+     * Checks that a proof file belongs to the same history as this checkpoint, and returns a report line that says so.
      *
      * @param heads the file's verified checkpoints, one for each ledger
-     * @throws UsageException if the consistency proof is missing, or is one between other sizes
+     * @throws UsageException if the sizes differ, and there is no consistency proof between them
      */
     String compare(String file, List<Checkpoint> heads, Keyring keyring) throws ProofException {
         Checkpoint head = heads.stream()
@@ -40,7 +40,8 @@ record KeptCheckpoint(String name, Checkpoint checkpoint, List<GrowthProof> proo
                     ProofException.Step.CONSISTENCY, CheckConsistencyCommand.evidence(trusted, checkpoint, head));
         }
         try {
-            // The file's own checkpoint vouches for an older one, whoever has signed that.
+            // Accept a retired key's signature on an older checkpoint, because it is linked to the file's verified
+            // checkpoint.
             (checkpoint.treeSize() <= head.treeSize() ? trusted.withoutEnds() : trusted).verify(checkpoint);
             if (head.treeSize() != checkpoint.treeSize()) {
                 verifyGrowth(file, head);

@@ -30,9 +30,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys and the earlier roots of each ledger of a database, in a directory or on a server. It changes no directory.
+ * Reads the public keys, historical Merkle roots and consistency proofs of each ledger of a database, from a directory
+ * or a server. It never writes to the directory.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 public final class LedgerRoots {
     private static final TableName KEYS = TableName.of("_keys");
@@ -60,16 +61,16 @@ public final class LedgerRoots {
                 layout = db.shard().layout();
             }
         }
-        // The directory of another shard stands for that shard alone.
+        // If the directory is that of a single shard other than shard 0, use only that shard's ledger.
         this.ledgers = layout != null && layout.ledger(0).equals(own) ? layout.ledgers() : List.of(own);
     }
 
-    /** The ledgers, in the order of the shards. */
+    /** Returns the ids of the database's ledgers, in shard order. */
     public List<LedgerId> ledgers() {
         return ledgers;
     }
 
-    /** The keys that sign or have signed for a ledger, the oldest first. */
+    /** Returns a ledger's active and retired public keys, oldest first. */
     public List<LedgerKey> keys(LedgerId ledger) throws IOException {
         if (server != null) {
             return server.execute(calls(ledger).keys());
@@ -79,7 +80,10 @@ public final class LedgerRoots {
         }
     }
 
-    /** Where each key of a ledger ends that is recorded as stolen, by its id. */
+    /**
+     * Returns the keys that a ledger records as compromised: for each key id, the tree up to which the key is still
+     * trusted.
+     */
     public Map<String, KeyEnd> stolenKeys(LedgerId ledger) throws IOException {
         if (server != null) {
             return server.execute(calls(ledger).stolenKeys());
@@ -89,7 +93,7 @@ public final class LedgerRoots {
         }
     }
 
-    /** The root of the tree that ends with the block that has retired a key. */
+    /** Returns the ledger's Merkle root over all blocks up to and including the one that retired a key. */
     public Hash rootAtRetirement(LedgerKey key) throws IOException {
         LedgerId ledger = key.key().origin().ledgerId();
         if (server == null) {
@@ -112,7 +116,10 @@ public final class LedgerRoots {
         }
     }
 
-    /** The path of a block has all earlier blocks in its left siblings (RFC 9162, 2.1.3.2). */
+    /**
+     * Computes the Merkle root over all blocks up to and including a receipt's block. The left siblings on the block's
+     * inclusion path cover all earlier blocks (RFC 9162, 2.1.3.2).
+     */
     private static Hash rootUpTo(Receipt receipt, long treeSize) {
         Hash root = MerkleTree.leafHash(receipt.header());
         long node = receipt.height();
@@ -131,7 +138,7 @@ public final class LedgerRoots {
         return root;
     }
 
-    /** The proof between two sizes of a ledger. It is not checked. */
+    /** Returns the consistency proof between two block counts of a ledger, without verifying it. */
     public ConsistencyProof consistency(LedgerId ledger, long from, long to) throws IOException {
         if (server != null) {
             return server.execute(calls(ledger).consistency(from, to)).proof();
@@ -146,7 +153,10 @@ public final class LedgerRoots {
         }
     }
 
-    /** A server of a release without shards knows no name for its ledger. */
+    /**
+     * Returns the proof requests for a ledger. Those for shard 0 omit the ledger id, which a server of a release
+     * without shards would not recognise.
+     */
     private ProofCalls calls(LedgerId ledger) throws IOException {
         return new ProofCalls(shardOf(ledger) == 0 ? null : ledger, false);
     }

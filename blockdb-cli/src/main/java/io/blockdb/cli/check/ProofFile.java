@@ -14,11 +14,12 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Files that are handed over as proofs: receipts, checkpoints, consistency proofs, and values that go with them. A file
- * that cannot be read proves nothing and disproves nothing, so it causes an {@link IOException}.
+ * Reads the files that the check commands take (receipts, checkpoints, consistency proofs and values), and reports
+ * failures. An unreadable file neither proves nor disproves anything, so it causes an {@link IOException} instead of
+ * the verdict "not valid".
  */
 public final class ProofFile {
-    private static final List<Column> REFUSED =
+    private static final List<Column> INVALID_COLUMNS =
             List.of(Column.flag("valid", ""), Column.text("failed_step", ""), Column.text("reason", ""));
 
     private ProofFile() {}
@@ -30,19 +31,23 @@ public final class ProofFile {
         }
     }
 
-    /** The text of a file, in whichever encoding it was saved. */
+    /** Reads a file as text, and detects whether it is UTF-8 or UTF-16. */
     public static String text(CliSession session, String file) throws IOException {
         return SavedText.decode(read(session, file));
     }
 
-    /** The checkpoint in a file. */
+    /** Reads and parses a checkpoint file, without verifying its signatures. */
     static Checkpoint checkpoint(CliSession session, String file) throws IOException {
         try (ProofInput input = new ProofInput(session, file)) {
             return input.checkpoint();
         }
     }
 
-    /** @param expected what the file should be, with its article */
+    /**
+     * Returns the exception for a file that cannot be parsed.
+     *
+     * @param expected the expected kind of file, with its article, such as "a receipt"
+     */
     static IOException unreadable(String file, String expected, Exception problem) {
         return new IOException(
                 (file.equals("-") ? "standard input" : file) + " cannot be read as " + expected + ": "
@@ -53,7 +58,7 @@ public final class ProofFile {
     /** Reports a proof that is not valid, and returns the exit code. */
     static int invalid(CliSession session, String noun, ProofException e, OutputFormat format) throws IOException {
         if (format == OutputFormat.JSON) {
-            try (Rows rows = Rows.object(session.out(), REFUSED, false)) {
+            try (Rows rows = Rows.object(session.out(), INVALID_COLUMNS, false)) {
                 rows.add(false, e.step().toString(), e.reason());
             }
         }

@@ -21,34 +21,41 @@ import java.io.InputStreamReader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of a proof, from a file, a pipe or standard input.
+ * An open proof file, which may be a regular file, a pipe or standard input.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 public final class ProofInput implements Closeable {
-    /** Enough for a receipt of the largest value, in base64 and with escapes. */
+    /**
+     * The maximum size in bytes of a proof that is read into memory: enough for a receipt of the largest value, in
+     * base64 and with escapes.
+     */
     private static final int LENGTH_MAX = 64 << 20;
 
     private final String file;
     private final BufferedInputStream in;
     private byte @Nullable [] piped;
 
-    /** @param file {@code -} is standard input */
+    /**
+     * Opens a proof file.
+     *
+     * @param file the path, or {@code -} for standard input
+     */
     public ProofInput(CliSession session, String file) throws IOException {
         if (file.equals("-") && session.shared() != null) {
             throw new UsageException("in a session nothing can be read from standard input; name a file");
         }
         this.file = file;
-        // Buffered: on JDK 17 a FileInputStream asks a pipe for its length and fails.
+        // Buffer the stream: on JDK 17, a plain FileInputStream queries the length of a pipe, and fails.
         this.in = new BufferedInputStream(file.equals("-") ? session.streams().in() : new FileInputStream(file));
     }
 
-    /** The name for messages. */
+    /** Returns the file's name for messages, or "standard input". */
     String name() {
         return file.equals("-") ? "standard input" : file;
     }
 
-    /** The first bytes of a stream, which stay in it. */
+    /** Returns up to {@code length} bytes from the start of a stream, without consuming them. */
     static byte[] peek(BufferedInputStream in, int length) throws IOException {
         in.mark(length);
         byte[] start = in.readNBytes(length);
@@ -56,17 +63,20 @@ public final class ProofInput implements Closeable {
         return start;
     }
 
-    /** The text of a stream, in whichever encoding it was saved. */
+    /** Returns a reader for a stream, and detects whether it is UTF-8 or UTF-16. */
     static BufferedReader reader(BufferedInputStream in) throws IOException {
         return new BufferedReader(new InputStreamReader(in, SavedText.charset(peek(in, 2))));
     }
 
-    /** The bytes, to be read once. */
+    /** Returns the underlying stream, which can be read only once. */
     BufferedInputStream stream() {
         return in;
     }
 
-    /** A new stream of all bytes. For this, the contents of a pipe are kept in memory. */
+    /**
+     * Returns a new stream that starts at the first byte. A pipe or standard input cannot be reopened, so its contents
+     * are buffered in memory.
+     */
     BufferedInputStream reopen() throws IOException {
         if (piped == null && (file.equals("-") || !new File(file).isFile())) {
             piped = bytes();
@@ -87,12 +97,12 @@ public final class ProofInput implements Closeable {
         return bytes;
     }
 
-    /** The JSON, as it was before it was saved. */
+    /** Reads the input as JSON in UTF-8, and undoes any changes that mail programs or editors made to it. */
     public byte[] json() throws IOException {
         return SavedText.json(SavedText.decode(bytes()));
     }
 
-    /** The page and the data of an evidence file, in whichever encoding it was saved. */
+    /** Reads the input as an evidence file in UTF-8 or UTF-16, and splits it into its HTML page and its data. */
     public EvidencePage.ParsedPage evidence() throws IOException, MalformedException, ProofException {
         return EvidencePage.open(
                 SavedText.charset(peek(in, 2)).equals(UTF_8)

@@ -6,7 +6,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** The kinds of files that {@code check} reads, each with the options that apply to it. */
+/**
+ * The kinds of files that {@code check} reads. Each has a description, a pattern for the start of the file, and the
+ * options that apply to it.
+ */
 public enum ProofKind {
     EVIDENCE(
             "an evidence file",
@@ -65,8 +68,9 @@ public enum ProofKind {
     }
 
     /**
-     * The first kind that begins as the input does, apart from white space and a mail's quote marks. An export may
-     * begin as gzip does. A strict parser follows, so a wrong guess proves nothing.
+     * Detects the kind of a proof file: returns the first kind whose pattern matches the start of the input, ignoring
+     * white space and e-mail quote marks. Gzip input is taken for an export. A strict parser follows, so a wrong guess
+     * cannot make a proof valid.
      */
     static ProofKind of(ProofInput input) throws IOException {
         String text = start(input);
@@ -82,7 +86,7 @@ public enum ProofKind {
         throw ProofFile.unreadable(input.name(), "a proof", new IOException(problem));
     }
 
-    /** Whether the input begins as a file of this kind does. */
+    /** Returns whether the start of the input matches this kind's pattern, without consuming the input. */
     public boolean matches(ProofInput input) throws IOException {
         return start.matcher(start(input)).lookingAt();
     }
@@ -91,7 +95,7 @@ public enum ProofKind {
         return SavedText.decode(ProofInput.peek(input.stream(), START_LENGTH)).replaceAll("[\\s\\h>\uFEFF]", "");
     }
 
-    /** Whether an option belongs only to other kinds. */
+    /** Returns whether an option must be rejected for this kind, because it applies only to other kinds. */
     boolean refuses(String option) {
         return !options.contains(option) && Arrays.stream(values()).anyMatch(kind -> kind.options.contains(option));
     }

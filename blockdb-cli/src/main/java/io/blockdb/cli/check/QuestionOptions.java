@@ -14,7 +14,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options with which {@code evidence} and {@code check} ask a question. Each has its own for moments and keys. */
+/**
+ * The query type and filter options that the {@code evidence} and {@code check} commands share. Each command declares
+ * its own options for keys and points in time.
+ */
 public final class QuestionOptions {
     @Option(
             names = "--question",
@@ -61,15 +64,16 @@ public final class QuestionOptions {
         return filters;
     }
 
-    /** Whether the command line has one of these options. */
+    /** Returns whether the command line specifies a query type or any filter. */
     public boolean given() {
         return list != null || !filters().isEmpty();
     }
 
     /**
-     * The question of the command line. A moment is null if its option is missing.
+     * Builds the query that the command line specifies. {@code from}, {@code to} and {@code at} are null if their
+     * options are absent.
      *
-     * @param display the sum and the groups
+     * @param display the parameters {@code sum} and {@code group_by}, if any
      */
     public EvidenceQuestion question(
             EvidenceSelection keys,
@@ -93,7 +97,10 @@ public final class QuestionOptions {
         }
     }
 
-    /** The question with these filters about the table and the period of another. */
+    /**
+     * Returns a query with the command line's filters and another query's table and period. If the options do not suit
+     * the other query's type, only its table is used.
+     */
     EvidenceQuestion appliedTo(EvidenceQuestion other) {
         EvidenceQuestion own = question(other.wholeTable(), null, null, null, Map.of());
         boolean fits = list == null
@@ -119,7 +126,7 @@ public final class QuestionOptions {
                 : EvidenceQuestion.Kind.FIND;
     }
 
-    /** A question as the command that lists its answer. */
+    /** Formats a query as the equivalent {@code diff}, {@code log} or {@code find} command line. */
     static String written(EvidenceQuestion question) {
         StringBuilder text = new StringBuilder(
                 question.kind() + " --table " + quoted(question.table().toString()));

@@ -16,44 +16,49 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Checks the signatures of retired keys in one file, and says what they leave unproved.
+ * Decides whether signatures by retired keys in one proof file count, using the consistency proofs that the user
+ * supplied. It collects whatever remains unproved, for the verdict.
  *
- * <p>Threading: one thread; for one command.
+ * <p>Threading: not thread-safe; each command creates its own.
  */
 final class RetiredKeys implements RetiredKeyPolicy {
     private final CliSession session;
     private final Keyring keyring;
-    private final List<VerifierKey> followed;
+    private final List<VerifierKey> possiblyRetired;
     private final List<GrowthProof> proofs;
     private final Set<String> reasons = new LinkedHashSet<>();
     private boolean lacksProof;
 
-    /** @param proofs those of {@code --consistency} */
+    /**
+     * Creates the policy for one proof file.
+     *
+     * @param proofs the consistency proofs of {@code --consistency}
+     */
     RetiredKeys(CliSession session, TrustedKeys keys, List<GrowthProof> proofs) {
         this.session = session;
         this.keyring = keys.keyring(session.messages());
-        this.followed = keys.followed();
+        this.possiblyRetired = keys.followed();
         this.proofs = proofs;
     }
 
-    /** The keys of {@code --key}. What they leave unproved is collected here. */
+    /** Returns the keyring of {@code --key}, which refers signatures by retired keys to this policy. */
     Keyring keyring() {
         return keyring.forThePast(this);
     }
 
     @Override
     public boolean leadsTo(Checkpoint checkpoint, KeyEnd end) throws ProofException {
-        // Shards may need different proofs for the same sizes.
-        List<ConsistencyProof> fitting = proofs.stream()
+        // Try every proof between these two sizes, because proofs for different shards can have the same sizes.
+        List<ConsistencyProof> candidates = proofs.stream()
                 .map(GrowthProof::proof)
                 .filter(proof -> proof.oldSize() == checkpoint.treeSize() && proof.newSize() == end.size())
                 .toList();
-        if (fitting.isEmpty()) {
+        if (candidates.isEmpty()) {
             lacksProof = true;
             return false;
         }
-        if (fitting.stream().noneMatch(proof -> proof.proves(checkpoint.root(), end.root()))) {
-            end.verify(checkpoint, fitting.get(0));
+        if (candidates.stream().noneMatch(proof -> proof.proves(checkpoint.root(), end.root()))) {
+            end.verify(checkpoint, candidates.get(0));
         }
         return true;
     }
@@ -64,21 +69,25 @@ final class RetiredKeys implements RetiredKeyPolicy {
         session.out().alsoUnproved("retired-key");
     }
 
-    /** Whether retired keys leave nothing unproved. */
+    /** Returns whether no checkpoint so far has depended on an unconfirmed signature by a retired key. */
     boolean areProved() {
         return reasons.isEmpty();
     }
 
     /**
-     * The beginning of the verdict of a valid file.
+     * Returns the headline for a valid file: a check mark and {@code sentence}, or the text of {@link #doubt} if a
+     * retired key leaves the proof open.
      *
-     * @param sentence what the file proves if no retired key is in doubt
+     * @param sentence states what the file proves
      */
     String verdict(Style style, String sentence) {
         return areProved() ? style.good("✓") + " " + sentence : doubt();
     }
 
-    /** The lines that replace the tick. */
+    /**
+     * Returns the lines that replace the check mark when a proof depends on a retired key: what is unproved, and how to
+     * resolve it.
+     */
     String doubt() {
         List<String> lines = new ArrayList<>(List.of("Open: this rests on the word of a retired key"));
         reasons.forEach(
@@ -97,21 +106,27 @@ final class RetiredKeys implements RetiredKeyPolicy {
                 + " to 'check' with --consistency";
     }
 
-    /** If a stolen key is refused for lack of a proof, adds what the user can do. */
-    ProofException explained(ProofException refusal) {
-        return lacksProof && refusal.reason().contains("stolen key")
-                ? new ProofException(refusal.step(), refusal.reason() + ". " + advice())
-                : refusal;
+    /**
+     * Returns the exception with advice appended if a compromised key was rejected for lack of a consistency proof, and
+     * otherwise unchanged.
+     */
+    ProofException explained(ProofException rejection) {
+        return lacksProof && rejection.reason().contains("stolen key")
+                ? new ProofException(rejection.step(), rejection.reason() + ". " + advice())
+                : rejection;
     }
 
-    /** A plain list cannot say that a key is retired. So this notes each signing key that has a later one. */
+    /**
+     * Prints a note if a verified checkpoint depends on a key that may be retired. Plain keys, unlike a key list, do
+     * not record retirement, so the only sign is that {@code --key} contains a later key.
+     */
     void noteOlderKeys(List<Checkpoint> verified) throws ProofException {
         Set<String> ids = new LinkedHashSet<>();
         for (Checkpoint checkpoint : verified) {
             List<VerifierKey> signed =
                     keyring.of(checkpoint.origin().ledgerId()).signersOf(checkpoint);
-            if (signed.stream().filter(key -> !followed.contains(key)).count() < keyring.threshold()) {
-                signed.stream().filter(followed::contains).forEach(key -> ids.add(key.keyId()));
+            if (signed.stream().filter(key -> !possiblyRetired.contains(key)).count() < keyring.threshold()) {
+                signed.stream().filter(possiblyRetired::contains).forEach(key -> ids.add(key.keyId()));
             }
         }
         if (!ids.isEmpty()) {

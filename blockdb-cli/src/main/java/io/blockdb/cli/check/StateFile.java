@@ -26,16 +26,19 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the pages of a saved proof of state, one at a time. A page ends where its object does, so mail
- * may have wrapped it and a program may have indented it.
+ * Reads the pages of a state proof file, one at a time. A page ends with its JSON object rather than its line, so line
+ * wrapping and indentation do no harm.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 final class StateFile implements Closeable {
-    /** Enough for a page with the largest value. */
+    /** The maximum length of a page in characters: enough for a page with the largest value. */
     private static final int PAGE_LENGTH_MAX = 16 << 20;
 
-    /** A question takes a prefix of this length, whatever its bytes are. */
+    /**
+     * The longest prefix that {@link #likelyQuestions} tries, in bytes. A state query accepts any prefix up to this
+     * length.
+     */
     private static final int PREFIX_LENGTH_MAX = 100;
 
     private static final Pattern CUT = Pattern.compile("\\{\"cut\":\"([0-9]{1,15}(?:\\.[0-9]{1,15}){1,63})\"}");
@@ -43,13 +46,16 @@ final class StateFile implements Closeable {
     private final Reader in;
     private final List<Bundle> bundles = new ArrayList<>();
     private final List<Receipt> receipts = new ArrayList<>();
-    private boolean any;
+    private boolean readAnyObject;
 
     StateFile(ProofInput file) throws IOException {
         this.in = ProofInput.reader(file.reopen());
     }
 
-    /** The cut of shards that the last line of a file names; null if it names none. */
+    /**
+     * Returns the cross-shard snapshot on a file's last line, as heights separated by dots, or null if the file names
+     * none.
+     */
     static @Nullable String cutOf(ProofInput file) throws IOException, MalformedException {
         String last = "";
         try (StateFile objects = new StateFile(file)) {
@@ -61,8 +67,8 @@ final class StateFile implements Closeable {
     }
 
     /**
-     * The questions that a file may answer: about its only key, then about each prefix that its keys share, widest
-     * first.
+     * Returns the queries that a state proof might answer. If it has only one key, the queries for that key's latest
+     * entry and history come first. Then follows each prefix that all its keys share, shortest first.
      */
     static List<StateQuestion> likelyQuestions(ProofInput file, Keyring keyring)
             throws IOException, MalformedException, ProofException {
@@ -110,7 +116,10 @@ final class StateFile implements Closeable {
         return cut.matches() ? cut.group(1) : null;
     }
 
-    /** The next page; null after the last. The bundles and receipts that follow the pages are kept. */
+    /**
+     * Returns the next page, or null after the last. The bundles and receipts that follow the pages are collected for
+     * {@link #bundles()} and {@link #receipts()}.
+     */
     @Nullable
     StateProof next() throws IOException, MalformedException {
         for (String text; (text = nextObject()) != null; ) {
@@ -141,12 +150,18 @@ final class StateFile implements Closeable {
         return null;
     }
 
-    /** The bundles of the late transactions, once the last page was read. */
+    /**
+     * Returns the bundles of late transactions, which commit within the cross-shard snapshot but write after it. The
+     * list is complete once {@link #next} has returned null.
+     */
     List<Bundle> bundles() {
         return bundles;
     }
 
-    /** The receipts of their late entries, in their order. */
+    /**
+     * Returns the receipts for the entries that late transactions wrote after the snapshot, in the order of
+     * {@link #bundles()}.
+     */
     List<Receipt> receipts() {
         return receipts;
     }
@@ -168,10 +183,10 @@ final class StateFile implements Closeable {
             }
         }
         String text = page.toString();
-        if (any && text.chars().allMatch(c -> c == '>' || Character.isWhitespace(c))) {
+        if (readAnyObject && text.chars().allMatch(c -> c == '>' || Character.isWhitespace(c))) {
             return null;
         }
-        any = true;
+        readAnyObject = true;
         return text;
     }
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options that put a question to a proof of state. */
+/** The options that specify the query which a state proof must answer. */
 final class StateQuestionOptions {
     @Option(names = "--get", paramLabel = "KEY", description = "Check the latest entry of this key.")
     private @Nullable String get;
@@ -39,7 +39,7 @@ final class StateQuestionOptions {
         return get != null || history != null || range.given();
     }
 
-    /** The heights of {@code --at}; empty without it. */
+    /** Returns the block heights of {@code --at}, or an empty list if the option is absent. */
     List<Long> at() {
         return heights("--at", at);
     }
@@ -58,7 +58,7 @@ final class StateQuestionOptions {
         return history == null ? range.question(name) : StateQuestion.history(name, range.key("--history", history));
     }
 
-    /** The options that ask a question about a key or a prefix. */
+    /** Formats a query for a key, a history or a prefix as the equivalent command-line options. */
     static String written(StateQuestion question) {
         String option = question.kind() == StateQuestion.Kind.KEY
                 ? "--get"

@@ -19,12 +19,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer of a proof of state, as rows and in words.
+ * Formats the result of a state proof or a verified read as table rows and as verdict sentences.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 public final class StateRows {
-    /** The columns of {@link #cells}. */
+    /** The output columns, in the order of the values that {@link #cells} returns. */
     public static final List<Column> COLUMNS = List.of(
             Column.bytes("key", "KEY"),
             Column.number("sequence_number", "SEQUENCE"),
@@ -36,29 +36,34 @@ public final class StateRows {
             Column.bytes("value", "VALUE"));
 
     private final StateQuestion question;
-    private final long now;
+    private final long nowMicros;
     private final boolean erasuresChecked;
     private long count;
     private long withoutValue;
     private @Nullable ProvedRevision last;
 
-    /** Takes the revisions of an answer. */
+    /** Receives each revision that belongs in the output. */
     @FunctionalInterface
     public interface Visitor {
         void visit(ProvedRevision revision) throws IOException;
     }
 
-    /** @param erasuresChecked whether a missing value is known to be erased or withheld */
-    public StateRows(StateQuestion question, Instant now, boolean erasuresChecked) {
+    /**
+     * Creates an empty result for a query.
+     *
+     * @param nowMicros the time against which expiry is checked
+     * @param erasuresChecked whether the caller has verified why each missing value is missing (erased or withheld)
+     */
+    public StateRows(StateQuestion question, Instant nowMicros, boolean erasuresChecked) {
         this.erasuresChecked = erasuresChecked;
         this.question = question;
-        this.now = ChronoUnit.MICROS.between(Instant.EPOCH, now);
+        this.nowMicros = ChronoUnit.MICROS.between(Instant.EPOCH, nowMicros);
     }
 
     /**
-     * The number of blocks of a shard that an option names, or -1 if it names none.
+     * Returns the block count (height + 1) that an option specifies for one shard, or -1 if the option is absent.
      *
-     * @param heights one height, one for each shard, or none
+     * @param heights the option's values: one height, one for each shard, or none
      */
     static long blocks(String option, List<Long> heights, StateQuestion question, long shard, long shards) {
         if (heights.isEmpty()) {
@@ -72,27 +77,30 @@ public final class StateRows {
         return heights.get(heights.size() == 1 ? 0 : (int) shard) + 1;
     }
 
-    /** The time that decides what has expired. */
+    /** Returns the time against which expiry is checked. */
     public Instant now() {
-        return Instant.EPOCH.plus(now, ChronoUnit.MICROS);
+        return Instant.EPOCH.plus(nowMicros, ChronoUnit.MICROS);
     }
 
-    /** Hands on a revision. Only a history shows deleted and expired ones. */
+    /**
+     * Counts a revision and passes it to the visitor. Deleted and expired revisions are skipped, except in a history
+     * query.
+     */
     public void add(ProvedRevision revision, Visitor visitor) throws IOException {
         last = revision;
-        if (question.kind() == StateQuestion.Kind.HISTORY || revision.existsAt(now)) {
+        if (question.kind() == StateQuestion.Kind.HISTORY || revision.existsAt(nowMicros)) {
             count++;
             withoutValue += revision.value() == null && !revision.deletion() ? 1 : 0;
             visitor.visit(revision);
         }
     }
 
-    /** The number of revisions that were handed on. */
+    /** Returns the number of revisions that were passed to a visitor. */
     public long count() {
         return count;
     }
 
-    /** The row of a revision. */
+    /** Returns a revision's values for {@link #COLUMNS}. */
     public @Nullable Object[] cells(ProvedRevision revision) {
         return new @Nullable Object[] {
             revision.key(),
@@ -106,12 +114,15 @@ public final class StateRows {
         };
     }
 
-    /** That a value is missing comes before its expiry, which has a column of its own. */
+    /**
+     * Returns the text of the STATE column. A missing value takes precedence over expiry, which also has its own
+     * column.
+     */
     private String state(ProvedRevision revision) {
         if (revision.deletion()) {
             return "deleted";
         }
-        if (revision.value() != null && !revision.existsAt(now)) {
+        if (revision.value() != null && !revision.existsAt(nowMicros)) {
             return "expired";
         }
         return revision.value() == null && !erasuresChecked
@@ -123,7 +134,12 @@ public final class StateRows {
         return last != null && last.state() == ProvedRevision.State.ERASED ? ". Its value was erased" : "";
     }
 
-    /** What receipts have shown. */
+    /**
+     * Returns the verdict sentence for rows that were verified only by receipts, which claims neither completeness nor
+     * recency.
+     *
+     * @param when the snapshot, as formatted by {@link #when}
+     */
     public String verifiedSentence(String when) {
         String where = " table " + Text.printable(question.table().toString()) + " " + when;
         if (count == 0) {
@@ -134,13 +150,22 @@ public final class StateRows {
                 : "Receipts verify " + CountFormat.format(count, "row") + " of" + where;
     }
 
-    /** @param ends the last page of each ledger */
+    /**
+     * Returns the verdict sentence for a state proof, including its snapshot.
+     *
+     * @param ends the last page of each ledger
+     */
     String sentence(List<ProvedState> ends) {
         StateRoot root = ends.get(0).root();
         return sentence(when(ends.stream().map(end -> end.at() - 1).toList(), root.shards() > 1 ? root.shard() : -1));
     }
 
-    /** What a proof of state has shown. */
+    /**
+     * Returns the verdict sentence for a state proof: that the rows are the newest or complete, or that the key is
+     * absent.
+     *
+     * @param when the snapshot, as formatted by {@link #when}
+     */
     public String sentence(String when) {
         String where = " in table " + Text.printable(question.table().toString()) + " " + when;
         String key = exactly(question.key());
@@ -176,7 +201,11 @@ public final class StateRows {
                 : count == 1 ? "This is the only " + noun : "These are all " + CountFormat.format(count, noun);
     }
 
-    /** @param shard the shard of a single height; -1 without shards */
+    /**
+     * Describes a snapshot in a phrase, such as "after block 17".
+     *
+     * @param shard the shard to which a single height belongs; -1 to name no shard
+     */
     public static String when(List<Long> heights, long shard) {
         if (heights.size() > 1) {
             return heights.stream()
@@ -186,7 +215,7 @@ public final class StateRows {
         return "after block " + CountFormat.format(heights.get(0)) + (shard >= 0 ? " of shard " + shard : "");
     }
 
-    /** One line on what the proof leaves open. */
+    /** Returns the report line that lists what a state proof does not prove. */
     String notProved(List<ProvedState> ends) {
         return "Not proved: what later blocks have"
                 + (ends.size() > 1 ? ", that these blocks are one moment with every transaction whole" : "")

@@ -25,12 +25,21 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that say whose signatures count. */
+/**
+ * The {@code --key} and {@code --threshold} options, which specify the trusted public keys, and the parsing of such
+ * keys for other options.
+ */
 public final class TrustedKeys {
-    /** Between two keys of one signer: a comma, or the end of the line, as {@code key} prints them. */
+    /**
+     * The regular expression that separates two keys of one signer: a comma or white space, such as the line breaks
+     * that {@code key} prints.
+     */
     public static final String SEPARATOR = "\\s*[,\\s]\\s*";
 
-    /** A text that has a key is never the name of a file, so that no file can stand in for the key. */
+    /**
+     * Matches the key id inside a public key. An argument that matches is never treated as a file name, so that a
+     * planted file cannot replace the key.
+     */
     private static final Pattern KEY = Pattern.compile("\\+[0-9a-f]{8}\\+");
 
     private static final String PARAGRAPH = "\\n[>\\h\\r]*\\n";
@@ -56,7 +65,8 @@ public final class TrustedKeys {
     private int threshold = 1;
 
     /**
-     * Returns the signers of the options. Only current keys count, until the caller asks for the past.
+     * Returns the keyring that the options specify. It trusts only current keys, unless the caller uses
+     * {@link Keyring#forThePast}.
      *
      * @throws UsageException if a key is invalid, or the threshold does not fit the number of signers
      */
@@ -64,14 +74,14 @@ public final class TrustedKeys {
         return keyring(signers, threshold, messages::note);
     }
 
-    /** Whether {@code --key} is a key list. */
+    /** Returns whether {@code --key} is a key list (the output of {@code key list}) rather than plain keys. */
     boolean isList() {
         return list("--key", signers) != null;
     }
 
     /**
-     * The keys of a plain list that a later key of the same signer and ledger follows. They may be retired. A key list
-     * has none, because it says which are.
+     * Returns the plain keys that may be retired, because a later key of the same signer and ledger follows them. The
+     * result is empty for a key list, which records retirement explicitly.
      */
     List<VerifierKey> followed() {
         List<VerifierKey> followed = new ArrayList<>();
@@ -93,17 +103,17 @@ public final class TrustedKeys {
     }
 
     /**
-     * Parses the key list that an option has or names. Returns null if it has plain keys, or none.
+     * Parses an option's values as a key list. Returns null if they are plain keys, or empty.
      *
-     * @param written the words of the option, or the name of a file
-     * @throws UsageException if the list is invalid, or other keys stand beside it
+     * @param written the option's values: the text of the keys, or the name of a file that contains it
+     * @throws UsageException if the list is invalid, or is combined with other keys
      */
     public static @Nullable KeyList list(String option, List<String> written) {
         List<String> texts = written.stream().map(TrustedKeys::text).toList();
         if (texts.size() > 1 && texts.stream().anyMatch(KeyList::isKeyList)) {
             throw new UsageException(option + ": a key list names all signers, so give no other key beside it");
         }
-        // An option that is split at spaces has each word of the list by itself.
+        // If the option splits its argument at spaces, each word of the key list is a separate value, so rejoin them.
         String text = texts.size() == 1 ? texts.get(0) : String.join(" ", written);
         try {
             return KeyList.isKeyList(text) ? KeyList.parse(text) : null;
@@ -113,9 +123,10 @@ public final class TrustedKeys {
     }
 
     /**
-     * Like {@link #parse}, but without the keys that a key list has ended. Answers about the present need these.
+     * Parses public keys like {@link #parse}, but omits those that a key list marks as retired. Results about the
+     * current state must be signed by the remaining keys.
      *
-     * @throws UsageException also if a ledger of the list has no current key
+     * @throws UsageException if a key is invalid, or a ledger in the key list has no current key
      */
     public static List<VerifierKey> current(String option, List<String> written) {
         KeyList list = list(option, written);
@@ -133,11 +144,11 @@ public final class TrustedKeys {
     }
 
     /**
-     * Parses verifier keys. Each element is some keys, or the name of a file with them. A key list gives all of its
-     * keys.
+     * Parses public keys. Each value contains keys, or names a file that does. A key list yields all its keys,
+     * including retired ones.
      *
-     * @param option the option that they were given with
-     * @throws UsageException if one is not a verifier key
+     * @param option the option's name, for error messages
+     * @throws UsageException if a value is not a valid public key
      */
     public static List<VerifierKey> parse(String option, List<String> written) {
         KeyList list = list(option, written);
@@ -165,9 +176,9 @@ public final class TrustedKeys {
     }
 
     /**
-     * Returns the verifier for some signers of one ledger.
+     * Returns a checkpoint verifier for the values of {@code --key}, which must all belong to one ledger.
      *
-     * @throws UsageException as {@link #keyring(List, int)}, or if the keys belong to several ledgers
+     * @throws UsageException if a key is invalid, the threshold does not fit, or the keys belong to several ledgers
      */
     public static CheckpointVerifier verifier(List<String> signers, int threshold) {
         Keyring keyring = keyring(signers, threshold);
@@ -182,7 +193,8 @@ public final class TrustedKeys {
     }
 
     /**
-     * Returns the keyring for the values of {@code --key}: one key list, or a signer in each. Each may name a file.
+     * Returns the keyring for the values of {@code --key}: either one key list, or one signer's keys per value. Any
+     * value may name a file instead.
      *
      * @throws UsageException if a key is invalid, or the threshold does not fit the number of signers
      */
@@ -190,7 +202,9 @@ public final class TrustedKeys {
         return keyring(signers, threshold, note -> {});
     }
 
-    /** The keys of an option: its own text, or that of the file which it names. */
+    /**
+     * Returns the contents of the file that an option's value names, or the value itself if it is not such a file name.
+     */
     private static String text(String option) {
         File file = new File(option);
         try {
@@ -205,7 +219,8 @@ public final class TrustedKeys {
     }
 
     /**
-     * The text of each signer. One signer cannot reach a threshold above 1, so then a single text must list several.
+     * Returns one string of keys for each signer. One signer cannot reach a threshold above 1, so in that case a single
+     * value is split into signers, by paragraph or else by line.
      */
     private static List<String> split(List<String> options, int threshold, Consumer<String> notes) {
         List<String> texts = options.stream().map(TrustedKeys::text).toList();

@@ -15,7 +15,10 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that ask for a checkpoint which the anchors have confirmed. Nothing is signed for them. */
+/**
+ * The {@code --witnessed} and {@code --stamped} options, which select an existing checkpoint that anchors have
+ * confirmed, instead of signing a new one.
+ */
 public final class AnchoredCheckpointOptions {
     @Option(names = "--witnessed", description = "Use the newest checkpoint that witnesses have cosigned.")
     private boolean witnessed;
@@ -23,12 +26,15 @@ public final class AnchoredCheckpointOptions {
     @Option(names = "--stamped", description = "Use the newest checkpoint that has a time stamp.")
     private boolean stamped;
 
-    /** What the options ask for. */
+    /** Returns whether the options require cosignatures, a time stamp, both or neither. */
     public Wanted wanted() {
         return new Wanted(witnessed, stamped);
     }
 
-    /** The receipt of an entry, or null if there is no such entry. */
+    /**
+     * Returns an entry's receipt under the anchored checkpoint that the options select, or null if the entry does not
+     * exist.
+     */
     @Nullable
     Receipt receipt(DatabaseProvider source, SigningSource.Finder finder) throws IOException {
         EntryKey entry =

@@ -13,13 +13,17 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records that have changed in a period.
+ * A summary of the records that changed in a period.
  *
- * @param count how many there are
- * @param cover the smallest selection that has them all
+ * @param count the number of changed records
+ * @param cover the narrowest selection, one key or a key prefix, that includes all of them
  */
 record ChangedRecords(long count, EvidenceSelection cover) {
-    /** Finds those of a selection. */
+    /**
+     * Finds the records in a selection that changed between two points in time, by paging through a keys-only diff.
+     *
+     * @param from the start of the period; null for the start of the ledger
+     */
     static ChangedRecords find(
             EvidenceSelection within, @Nullable ReadPoint from, StoreSnapshot to, Cancellation cancellation)
             throws IOException {
@@ -40,7 +44,7 @@ record ChangedRecords(long count, EvidenceSelection cover) {
             query = query.after(result.page().next());
         } while (query.position() != null);
         int common = count < 2 ? first.length : Arrays.mismatch(first, last);
-        // The report shows the prefix, so it must not end inside a character of UTF-8.
+        // The report prints the prefix, so shorten it until it ends at a UTF-8 character boundary.
         while (count > 1 && common > within.key().length && (last[common] & 0xc0) == 0x80) {
             common--;
         }

@@ -21,7 +21,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code checkpoint}: signs the ledger as it is. */
+/** The {@code checkpoint} command, which prints a signed checkpoint of the current ledger. */
 @Command(
         name = "checkpoint",
         description = "Sign and print a checkpoint of the current ledger.",
@@ -92,7 +92,8 @@ public final class CheckpointCommand extends BaseCommand {
             for (TableName table : tables) {
                 db.buildProofs(table, (read, total) -> {});
                 if (db instanceof RemoteDatabase server) {
-                    // A server writes the root for any proof about the present.
+                    // Request an arbitrary state proof of the current state, which makes the server record the table's
+                    // root.
                     for (ProofCalls calls : ledgers) {
                         server.execute(calls.state(StateQuestion.prefix(table, new byte[1]), 1));
                     }

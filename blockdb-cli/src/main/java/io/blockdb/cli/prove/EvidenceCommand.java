@@ -56,7 +56,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code evidence}: writes one HTML file with records, their histories and their proofs. */
+/**
+ * The {@code evidence} command, which writes an evidence file: one HTML file with a query result or record histories,
+ * and their proofs.
+ */
 @Command(
         name = "evidence",
         description = "Write an HTML audit report that can be verified offline.",
@@ -83,7 +86,9 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli evidence --table payments --prefix 2026-03/ --output march.html"
         })
 public final class EvidenceCommand extends BaseCommand {
-    /** A file about the present gets a note if it ends this much earlier. */
+    /**
+     * How far a file about the current state may end before its creation time without causing a note, in microseconds.
+     */
     private static final long LATE_MICROS = TimeUnit.HOURS.toMicros(1);
 
     @Parameters(index = "0", arity = "0..1", paramLabel = "KEY", description = "The key of one record.")
@@ -150,7 +155,7 @@ public final class EvidenceCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        EvidenceSelection asked = selection();
+        EvidenceSelection requested = selection();
         ReceiptFile.check("--output", file);
         boolean needsQuestion =
                 filters.given() || at != null || !sum.isEmpty() || !groupBy.isEmpty() || (allowEmpty && period.given());
@@ -163,12 +168,12 @@ public final class EvidenceCommand extends BaseCommand {
             throw new UsageException("--format takes 2 or 3, not " + format + ": for the newest, leave out --format");
         }
         AsOf start = period.start(messages());
-        // A period that begins now is empty, which needs no question.
+        // A period that starts now is empty, so it needs no query; writeHistories reports that nothing changed.
         if (needsQuestion || (!onlyHistories && period.given() && !AsOf.NOW.equals(start))) {
             try {
                 return writeAnswer(
                         filters.question(
-                                asked,
+                                requested,
                                 start == null ? null : start.point(),
                                 period.given() ? period.end().point() : null,
                                 at == null ? null : AtOption.asOf(at).point(),
@@ -192,15 +197,20 @@ public final class EvidenceCommand extends BaseCommand {
                 messages().note("the server is too old to record a question, so the file has whole histories");
             }
         }
-        return writeHistories(asked, start);
+        return writeHistories(requested, start);
     }
 
-    /** @param complete whether to ask for the proof that nothing is missing */
+    /**
+     * Creates, verifies and saves an evidence file with a query's result, and returns the exit code.
+     *
+     * @param complete whether to request the completeness proof
+     */
     private int writeAnswer(EvidenceQuestion question, boolean complete) throws IOException {
         DatabaseProvider source = database();
         byte[] bytes = source.signing(db -> {
             if (db instanceof RemoteDatabase server) {
-                // Only the server can tell a missing table from a missing role.
+                // Leave the check of the table to the server, which alone can distinguish a missing table from a
+                // missing permission.
                 return PendingCount.repeat(() -> fetch(
                         server,
                         withBreaks ->
@@ -210,14 +220,14 @@ public final class EvidenceCommand extends BaseCommand {
             return PendingCount.repeat(() -> embedded(db)
                     .evidence(Objects.requireNonNull(source.directory()), question, complete, format == null));
         });
-        Evidence evidence = checked(bytes, question.wholeTable(), question);
+        Evidence evidence = verifyNewFile(bytes, question.wholeTable(), question);
         int others = evidence.revealedRecords().size();
         if (others > 0) {
             String found = "the server's file has " + CountFormat.format(others, "record") + " outside the answer";
             if (!complete) {
                 throw new IOException(found + ", so nothing was written: upgrade all servers, and ask again");
             }
-            // A server of release 0.5.0 adds them only for the proof.
+            // A server of release 0.5.0 includes records outside the result only for the completeness proof.
             messages().warning(found + ", so it is made again without the proof of completeness: upgrade all servers");
             return writeAnswer(question, false);
         }
@@ -233,7 +243,10 @@ public final class EvidenceCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    /** Why an answer may be empty. A file would say that itself. */
+    /**
+     * Returns the warnings that may explain an empty query result. They are printed because no evidence file, which
+     * would contain them, is written.
+     */
     private static ReadNotes notes(Database db, EvidenceQuestion question) throws IOException {
         ReadPoint to = EvidenceQuestion.point(question.to());
         if (question.kind() == EvidenceQuestion.Kind.FIND) {
@@ -244,7 +257,12 @@ public final class EvidenceCommand extends BaseCommand {
         return db.notes().ofChanges(question.table(), from, to);
     }
 
-    /** @param calls takes whether to ask for version 4, which a server of release 0.4.0 refuses */
+    /**
+     * Fetches an evidence file from a server. If the server rejects format 4, as release 0.4.0 does, requests the older
+     * format.
+     *
+     * @param calls builds the request; its argument is whether to request format 4, which reports recording gaps
+     */
     private byte[] fetch(RemoteDatabase server, Function<Boolean, ApiCall<byte[]>> calls) throws IOException {
         try {
             return server.execute(calls.apply(format == null));
@@ -273,20 +291,20 @@ public final class EvidenceCommand extends BaseCommand {
         throw new UsageException("evidence does not work in a transaction: commit or roll back first");
     }
 
-    private int writeHistories(EvidenceSelection asked, @Nullable AsOf start) throws IOException {
+    private int writeHistories(EvidenceSelection requested, @Nullable AsOf start) throws IOException {
         DatabaseProvider source = database();
-        ChangedRecords changed = period.given() ? source.reading(db -> changed(db, asked, start)) : null;
+        ChangedRecords changed = period.given() ? source.reading(db -> changed(db, requested, start)) : null;
         if (changed != null && changed.count() == 0) {
             messages()
                     .notes(source.reading(db -> db.notes()
                             .ofChanges(
-                                    asked.table(),
+                                    requested.table(),
                                     start == null ? null : start.point(),
                                     period.end().point())));
             messages().note("no such record has changed in this period, so no file was written");
             return ExitCode.NO;
         }
-        EvidenceSelection selection = changed == null ? asked : changed.cover();
+        EvidenceSelection selection = changed == null ? requested : changed.cover();
         byte[] bytes = source.signing(db -> PendingCount.repeat(() -> {
             if (db instanceof RemoteDatabase server) {
                 return fetch(
@@ -305,7 +323,7 @@ public final class EvidenceCommand extends BaseCommand {
                             !withoutCompleteness,
                             format == null);
         }));
-        Evidence evidence = checked(bytes, selection, null);
+        Evidence evidence = verifyNewFile(bytes, selection, null);
         if (changed != null && !confirmed(new EvidenceRows(evidence), changed.count())) {
             messages().note("no file was written");
             return ExitCode.NO;
@@ -326,12 +344,12 @@ public final class EvidenceCommand extends BaseCommand {
     }
 
     private void save(byte[] bytes, Evidence evidence) throws IOException {
-        EvidenceRows made = new EvidenceRows(evidence);
+        EvidenceRows rows = new EvidenceRows(evidence);
         AtomicOutputFile.write(file, bytes);
         out().line("Wrote " + Text.printable(file.toString()) + " (" + Sizes.format(bytes.length) + "): "
-                + made.contents());
+                + rows.contents());
         out().line(EvidenceRows.text(Verdict.of(evidence, Map.of()), session().style()));
-        for (String line : made.details()) {
+        for (String line : rows.details()) {
             out().line("  " + line);
         }
         printRevealed(evidence.revealedKeys());
@@ -363,13 +381,13 @@ public final class EvidenceCommand extends BaseCommand {
         }
     }
 
-    private boolean confirmed(EvidenceRows made, long changed) throws IOException {
+    private boolean confirmed(EvidenceRows rows, long changed) throws IOException {
         messages()
                 .note(CountFormat.format(changed, "record")
-                        + " changed in this period. The file covers whole histories up to now: " + made.contents());
-        String others = CountFormat.format(made.records() - changed, "other record");
+                        + " changed in this period. The file covers whole histories up to now: " + rows.contents());
+        String others = CountFormat.format(rows.records() - changed, "other record");
         return yes
-                || made.records() == changed
+                || rows.records() == changed
                 || Confirmation.ask(session(), "Save it with " + others + "?", "the file would also show " + others);
     }
 
@@ -382,7 +400,10 @@ public final class EvidenceCommand extends BaseCommand {
         }
     }
 
-    /** Whether the question has no end, and the file ends long before it was made, as one from an old copy does. */
+    /**
+     * Returns whether a file about the current state ends more than {@link #LATE_MICROS} before it was created, as one
+     * made from an old copy does.
+     */
     private static boolean endsLongAgo(Evidence evidence) {
         Answer answer = evidence.answer();
         return (answer == null || answer.question().to() == null)
@@ -414,8 +435,11 @@ public final class EvidenceCommand extends BaseCommand {
                 || (period != null && (period.count() != null || period.rootHeight() >= 0));
     }
 
-    /** Nobody should learn in court that the file was broken from the start. */
-    private Evidence checked(byte[] bytes, EvidenceSelection selection, @Nullable EvidenceQuestion question)
+    /**
+     * Verifies a new evidence file with the keys that it contains, and checks that it matches the request. A file that
+     * was invalid from the start must be detected now, not when it is presented in court.
+     */
+    private Evidence verifyNewFile(byte[] bytes, EvidenceSelection selection, @Nullable EvidenceQuestion question)
             throws IOException {
         try {
             EvidencePage.ParsedPage opened = EvidencePage.open(bytes);

@@ -43,14 +43,14 @@ abstract class KeyChangeCommand extends BaseCommand {
     private LedgerOption ledger;
 
     /**
-     * A ledger to change.
+     * A shard whose signing key is to be changed.
      *
-     * @param name what messages call it
-     * @param others the other members that hold it
+     * @param name the shard's name in messages
+     * @param others the other cluster members that hold a replica of the shard
      */
     private record Target(DatabaseProvider source, String name, Set<String> others) {}
 
-    /** Changes the keys, and prints the new ones. */
+    /** Applies a key change to the selected ledger or to all shards, and prints the new public keys. */
     final void change(KeyChange change) throws IOException {
         if (change == KeyChange.REPLACE_LOST && receiptFile != null) {
             throw new UsageException("--receipt cannot be combined with --lost: no older key signs for the new one");
@@ -87,7 +87,10 @@ abstract class KeyChangeCommand extends BaseCommand {
         }
     }
 
-    /** The directory of a member refuses the change, so one that names members here is a restored one. */
+    /**
+     * Warns that a key change in a directory restored from a cluster makes it diverge from surviving members. A live
+     * member's directory rejects the change, so a directory that names members here must be a restored one.
+     */
     private void warnOfSurvivors() throws IOException {
         Path directory = database().directory();
         if (directory != null && MemberFiles.namesMembers(MemberFiles.dataDirectoryOf(directory))) {
@@ -103,7 +106,10 @@ abstract class KeyChangeCommand extends BaseCommand {
         return db instanceof EmbeddedDatabase local && local.database().shard().layout() != null;
     }
 
-    /** A shard that fails does not keep the others from signing again. */
+    /**
+     * Changes the key of every target, and then throws the first failure, if any. A shard that fails must not prevent
+     * the others from signing again.
+     */
     private void changeEach(List<Target> targets, KeyChange change, List<KeyRotation> done) throws IOException {
         IOException first = null;
         for (Target target : targets) {
@@ -120,9 +126,10 @@ abstract class KeyChangeCommand extends BaseCommand {
     }
 
     /**
-     * Returns whether the key was changed.
+     * Changes one ledger's key, prints the new key and adds the result to {@code done}. Returns whether the key was
+     * changed.
      *
-     * @param shard whether the ledger is a shard. Then it is no error if it still has its key
+     * @param shard whether the ledger is a shard, in which case it is no error that {@code --lost} finds no lost key
      */
     private boolean change(Database db, KeyChange change, boolean shard, List<KeyRotation> done) throws IOException {
         KeyRotation rotation;
@@ -147,8 +154,8 @@ abstract class KeyChangeCommand extends BaseCommand {
     }
 
     /**
-     * The shards to change. A server would pass on the request for a shard that it does not hold, and not always to the
-     * same member. So only lost keys are replaced there.
+     * Returns the shards to change. A server forwards requests for a shard that it does not hold, and not always to the
+     * same member, so such shards are skipped unless lost keys are being replaced.
      */
     private List<Target> targets(List<DatabaseProvider> all, KeyChange change) throws IOException {
         RemoteDatabase server = RemoteShards.serverOf(database());
@@ -174,8 +181,9 @@ abstract class KeyChangeCommand extends BaseCommand {
     }
 
     /**
-     * The shards to rotate, once none is likely to fail. Verifiers need the new list of keys as soon as one key is
-     * retired, and that list needs every shard. Preparing a key takes all steps of a rotation but the last.
+     * Returns the shards to rotate, after checking that none is likely to fail. Verifiers need the new key list as soon
+     * as one key is retired, and that list needs every shard. So each shard first signs a checkpoint and, unless some
+     * already have a prepared key, prepares one, which takes all steps of a rotation but the last.
      */
     private List<Target> readyToRotate(List<DatabaseProvider> all, List<Target> targets) throws IOException {
         for (int shard = 0; shard < all.size(); shard++) {
@@ -191,7 +199,10 @@ abstract class KeyChangeCommand extends BaseCommand {
         return targets;
     }
 
-    /** Returns false for a server of 0.3.0, which can only rotate in one step. */
+    /**
+     * Prepares the next key of a ledger. Returns false for a server of release 0.3.0, which can only rotate in one
+     * step.
+     */
     private boolean prepare(Database db) throws IOException {
         try {
             KeyRotation unused = db.maintenance().changeKey(KeyChange.PREPARE, author);
@@ -217,7 +228,11 @@ abstract class KeyChangeCommand extends BaseCommand {
         }
     }
 
-    /** A rotation that has ended halfway is repeated. It must not give the finished shards keys that nobody knows. */
+    /**
+     * Returns the shards that have a prepared key, that is, two active keys of one member. If there are any, only they
+     * are rotated, so that repeating an interrupted rotation does not give the finished shards new keys that no
+     * verifier has.
+     */
     private List<Target> prepared(List<Target> targets) throws IOException {
         List<Target> prepared = new ArrayList<>();
         for (Target target : targets) {

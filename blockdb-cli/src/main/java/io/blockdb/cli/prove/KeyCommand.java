@@ -17,7 +17,7 @@ import java.util.TreeSet;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code key}: prints the verifier keys. */
+/** The {@code key} command, which prints the database's public keys. Its subcommands manage the signing keys. */
 @Command(
         name = "key",
         description = "Print the public keys, or manage the signing keys.",
@@ -58,7 +58,7 @@ public final class KeyCommand extends RecordsCommand {
     @Mixin
     private LedgerOption ledger;
 
-    /** Prints only the keys, so that they can be copied, on a terminal as well. */
+    /** Defaults to the bare keys, even on a terminal, so that they can be copied. */
     @Override
     protected OutputFormat usualFormat() {
         return OutputFormat.RAW;
@@ -74,7 +74,8 @@ public final class KeyCommand extends RecordsCommand {
             stolen.addAll(source.reading(db -> db.proofs().stolenKeys()).keySet());
         }
         if (format == OutputFormat.RAW) {
-            // A plain key cannot say that it was stolen, so its reader would accept the thief's signatures.
+            // Omit compromised keys: the plain format cannot mark them, so a verifier would accept the attacker's
+            // signatures.
             keys.removeIf(key -> stolen.contains(key.key().keyId()));
             for (String line : KeyText.lines(keys)) {
                 out().line(line);

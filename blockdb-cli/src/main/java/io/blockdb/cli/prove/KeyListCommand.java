@@ -33,7 +33,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code key list}: prints the key list of the whole database. */
+/**
+ * The {@code key list} command, which prints all public keys of the database with each retired key's last valid block.
+ * It also records key compromises.
+ */
 @Command(
         name = "list",
         description = "Print all public keys, with each retired key's last valid block.",
@@ -87,12 +90,13 @@ public final class KeyListCommand extends BaseCommand {
             } else if (isStolen(key)) {
                 unrecorded.add(key);
             }
-            lines.add(new KeyList.Key(name(key.node()), key.key(), end));
+            lines.add(new KeyList.Key(encodeNodeName(key.node()), key.key(), end));
         }
         KeyList list = new KeyList(lines);
         for (LedgerKey key : unrecorded) {
             messages()
-                    .note("the compromise of key " + key.key().keyId() + " is " + record(key, kept.get(ledgerOf(key))));
+                    .note("the compromise of key " + key.key().keyId() + " is "
+                            + recordCompromise(key, kept.get(ledgerOf(key))));
         }
         warnOfPreparedKeys(keys, unrecorded, recorded.keySet());
         for (String line : list.toString().lines().toList()) {
@@ -102,7 +106,8 @@ public final class KeyListCommand extends BaseCommand {
     }
 
     /**
-     * The ledger knows neither when a key was stolen, nor whether 'key prepare' or 'key rotate' has made its successor.
+     * Warns that the successor of a compromised key may be compromised too. The ledger records neither when the
+     * compromise happened, nor whether the successor came from {@code key prepare} or {@code key rotate}.
      */
     private void warnOfPreparedKeys(List<LedgerKey> keys, List<LedgerKey> reported, Set<String> recorded) {
         List<String> successors = keys.stream()
@@ -117,7 +122,9 @@ public final class KeyListCommand extends BaseCommand {
         }
     }
 
-    /** Whether a key was added while an older one of the same member was active. */
+    /**
+     * Returns whether {@code key} was added while {@code old}, a key of the same member and ledger, was still active.
+     */
     private static boolean isSuccessor(LedgerKey key, LedgerKey old) {
         return ledgerOf(key).equals(ledgerOf(old))
                 && key.node().equals(old.node())
@@ -126,9 +133,10 @@ public final class KeyListCommand extends BaseCommand {
     }
 
     /**
-     * Tries to record a theft, and says how that has ended. Verifiers need the list at once, so a failure is no error.
+     * Tries to record a key compromise in the database, and returns a phrase that describes the outcome. A failure is
+     * not an error, because verifiers need the key list immediately.
      */
-    private String record(LedgerKey key, @Nullable Checkpoint kept) throws IOException {
+    private String recordCompromise(LedgerKey key, @Nullable Checkpoint kept) throws IOException {
         Path directory = database().directory();
         if (directory != null && Files.exists(DataDirectory.backupMarkIn(directory))) {
             return notRecorded(directory + " is a backup");
@@ -182,9 +190,9 @@ public final class KeyListCommand extends BaseCommand {
         }
         for (LedgerKey key : keys) {
             if (isStolen(key) && key.active()) {
-                String cure = recorded.contains(key.key().keyId()) ? "key rotate --lost" : "key rotate";
+                String remedy = recorded.contains(key.key().keyId()) ? "key rotate --lost" : "key rotate";
                 throw new UsageException("--stolen: key " + key.key().keyId() + " of " + Text.printable(key.node())
-                        + " is not retired yet. Run 'blockdb-cli " + cure + "' there first");
+                        + " is not retired yet. Run 'blockdb-cli " + remedy + "' there first");
             }
         }
         for (LedgerId ledger : kept.keySet()) {
@@ -213,7 +221,11 @@ public final class KeyListCommand extends BaseCommand {
         return key.key().origin().ledgerId();
     }
 
-    /** A verifier takes all roots of a list for one history. So a kept checkpoint must agree with the ledger. */
+    /**
+     * Returns the tree up to which a key is trusted, or null if the key is active. That is the tree at its retirement
+     * or, for a compromised key, the earlier checkpoint {@code kept}. Verifiers assume that all roots in a key list
+     * belong to one history, so the ledger must extend that checkpoint.
+     */
     private @Nullable KeyEnd end(LedgerRoots database, LedgerKey key, @Nullable Checkpoint kept) throws IOException {
         if (key.active()) {
             return null;
@@ -232,8 +244,8 @@ public final class KeyListCommand extends BaseCommand {
         return new KeyEnd(kept.treeSize(), kept.root(), true);
     }
 
-    /** The name of a node as one word of ASCII. Different names stay different. */
-    private static String name(String node) {
+    /** Percent-encodes a node name as one word of printable ASCII. Distinct names stay distinct. */
+    private static String encodeNodeName(String node) {
         StringBuilder name = new StringBuilder(node.isEmpty() ? "%" : "");
         for (byte each : node.getBytes(UTF_8)) {
             boolean plain = each > ' ' && each <= '~' && each != ',' && each != '%' && each != '>';

@@ -21,7 +21,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code key load}: puts saved private keys back into the shards that they belong to. */
+/** The {@code key load} command, which restores saved private keys to the shards that they belong to. */
 @Command(
         name = "load",
         description = "Restore saved private keys to their shards.",
@@ -55,12 +55,13 @@ final class KeyLoadCommand extends BaseCommand {
     private @Nullable String member;
 
     /**
-     * What the command does with one ledger.
+     * The planned action for one ledger.
      *
-     * @param active the ledger's active keys that were not stolen
-     * @param taken the saved keys to load, all of one member; empty if there are none, and after a refusal
-     * @param refusal why the directory must not get its saved keys; null if nothing prevents that
-     * @param notes what the user must know about its other keys
+     * @param active the ledger's active keys that are not compromised
+     * @param taken the saved keys to load, all of one member; empty if there are none, or {@code rejectionReason} is
+     *     set
+     * @param refusal the reason why the saved keys must not be loaded into the directory, or null
+     * @param notes messages for the user about the ledger's other keys
      */
     private record Plan(
             Path directory,
@@ -68,7 +69,7 @@ final class KeyLoadCommand extends BaseCommand {
             List<LedgerKey> taken,
             @Nullable String refusal,
             List<String> notes) {
-        /** The members that have active keys too, and do not get them. It needs a key that is taken. */
+        /** Returns the other members that have active keys in this ledger. {@code taken} must not be empty. */
         Stream<String> otherMembers() {
             return active.stream()
                     .map(LedgerKey::node)
@@ -79,32 +80,33 @@ final class KeyLoadCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         root().requireDirectory("key load", "run it with -d on the server's machine");
-        refuseTrial(root().directory());
+        rejectDetachedCopy(root().directory());
         SavedKeys saved = SavedKeys.read(places);
-        SavedCompromisedKeys thefts = SavedCompromisedKeys.read(places);
+        SavedCompromisedKeys compromises = SavedCompromisedKeys.read(places);
         List<Plan> plans = new ArrayList<>();
         for (DatabaseProvider ledger : LedgerOption.each(database())) {
-            plans.add(plan(ledger, saved, thefts));
+            plans.add(plan(ledger, saved, compromises));
         }
         List<Plan> loads =
                 plans.stream().filter(plan -> !plan.taken().isEmpty()).toList();
         if (!loads.isEmpty()) {
             requireKnownMember(plans, saved);
         }
-        // The thefts count even if no key is left to load.
+        // Record the saved key compromises even if no key is left to load.
         for (Plan plan : plans) {
-            for (String id : thefts.loadInto(plan.directory())) {
+            for (String id : compromises.loadInto(plan.directory())) {
                 messages().note("the compromise of key " + id + " is recorded again in " + plan.directory());
             }
         }
-        List<String> refusals =
+        List<String> rejections =
                 plans.stream().map(Plan::refusal).filter(Objects::nonNull).toList();
-        if (loads.isEmpty() && !refusals.isEmpty()) {
-            throw new UsageException("nothing was loaded: " + refusals.get(0));
+        if (loads.isEmpty() && !rejections.isEmpty()) {
+            throw new UsageException("nothing was loaded: " + rejections.get(0));
         }
         plans.forEach(plan -> plan.notes().forEach(messages()::note));
-        // A restored server soon makes its own keys for the shards in which another member signs.
-        refusals.forEach(refusal -> messages().note("a shard is left as it is: " + refusal));
+        // A rejected shard is only a note: a restored server soon creates its own keys for the shards in which another
+        // member signs.
+        rejections.forEach(refusal -> messages().note("a shard is left as it is: " + refusal));
         if (loads.isEmpty()) {
             throw new IOException(
                     "nothing was loaded: no file in " + places + " has an active key of this database that may sign."
@@ -114,7 +116,7 @@ final class KeyLoadCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    private static void refuseTrial(Path directory) throws IOException {
+    private static void rejectDetachedCopy(Path directory) throws IOException {
         if (MemberFiles.isDetached(MemberFiles.dataDirectoryOf(directory))) {
             throw new UsageException("nothing was loaded: " + directory
                     + " is a detached copy, and would sign a fork of the ledger with the real keys. If it"
@@ -123,18 +125,18 @@ final class KeyLoadCommand extends BaseCommand {
         }
     }
 
-    /** Decides about one ledger, and changes nothing. */
-    private Plan plan(DatabaseProvider ledger, SavedKeys saved, SavedCompromisedKeys thefts) throws IOException {
+    /** Determines which saved keys to load into one ledger, without changing anything. */
+    private Plan plan(DatabaseProvider ledger, SavedKeys saved, SavedCompromisedKeys compromises) throws IOException {
         Path directory = Objects.requireNonNull(ledger.directory());
         List<String> notes = new ArrayList<>();
-        List<LedgerKey> keys = withoutStolen(ledger, saved, thefts, notes);
+        List<LedgerKey> keys = withoutStolen(ledger, saved, compromises, notes);
         List<LedgerKey> active = keys.stream().filter(LedgerKey::active).toList();
         List<LedgerKey> usable = active.stream().filter(saved::has).toList();
         SavedKeys own = SavedKeys.inLedger(directory, keys);
         List<LedgerKey> present = active.stream().filter(own::has).toList();
         if (!usable.isEmpty()) {
             List<LedgerKey> taken = ofOneMember(usable);
-            String refusal = refusal(directory, taken.get(0).node(), present);
+            String refusal = rejectionReason(directory, taken.get(0).node(), present);
             return new Plan(directory, active, refusal == null ? taken : List.of(), refusal, notes);
         }
         if (present.isEmpty()) {
@@ -146,7 +148,7 @@ final class KeyLoadCommand extends BaseCommand {
         return new Plan(directory, active, List.of(), null, notes);
     }
 
-    /** Refuses a {@code --member} that has no active key among the saved ones. */
+    /** Rejects a {@code --member} for which no active key was saved. */
     private void requireKnownMember(List<Plan> plans, SavedKeys saved) {
         List<String> names = plans.stream()
                 .flatMap(plan -> plan.active().stream())
@@ -177,15 +179,18 @@ final class KeyLoadCommand extends BaseCommand {
         }
     }
 
-    /** The keys of a ledger, except those that it or the saved files know as stolen. */
+    /**
+     * Returns a ledger's keys, except those that the ledger or the saved files record as compromised. Adds a note for
+     * each omitted key that is active or saved.
+     */
     private static List<LedgerKey> withoutStolen(
-            DatabaseProvider ledger, SavedKeys saved, SavedCompromisedKeys thefts, List<String> notes)
+            DatabaseProvider ledger, SavedKeys saved, SavedCompromisedKeys compromises, List<String> notes)
             throws IOException {
         Set<String> recorded = ledger.reading(db -> db.proofs().stolenKeys()).keySet();
         List<LedgerKey> keys = new ArrayList<>();
         for (LedgerKey key : ledger.reading(db -> db.proofs().keys())) {
             String id = key.key().keyId();
-            if (!recorded.contains(id) && !thefts.has(key.key())) {
+            if (!recorded.contains(id) && !compromises.has(key.key())) {
                 keys.add(key);
             } else if (key.active() || saved.has(key)) {
                 notes.add("key " + id + " was compromised, so it is not loaded and is treated as permanently lost");
@@ -194,8 +199,11 @@ final class KeyLoadCommand extends BaseCommand {
         return keys;
     }
 
-    /** Why a directory with some active keys must not get those of a member; null if it may. */
-    private static @Nullable String refusal(Path directory, String member, List<LedgerKey> present) {
+    /**
+     * Returns the reason why a member's keys must not be loaded, namely that the directory already has an active
+     * private key of another member; otherwise null.
+     */
+    private static @Nullable String rejectionReason(Path directory, String member, List<LedgerKey> present) {
         for (LedgerKey key : present) {
             if (!key.node().equals(member)) {
                 return directory + " has the key of member "
@@ -208,8 +216,8 @@ final class KeyLoadCommand extends BaseCommand {
     }
 
     /**
-     * A server with the keys of two members could sign for both.
-     * If a shard has no saved key of the member that {@code --member} names, it gets those of another member.
+     * Selects the keys of a single member, because a server with the keys of two members could sign for both. If a
+     * shard has no saved key of the member that {@code --member} names, another member's keys are selected.
      */
     private List<LedgerKey> ofOneMember(List<LedgerKey> keys) {
         List<String> names = keys.stream().map(LedgerKey::node).distinct().toList();

@@ -5,7 +5,10 @@ import io.blockdb.service.KeyChange;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 
-/** {@code key prepare}: adds the next signing key, which does not sign yet. */
+/**
+ * The {@code key prepare} command, which adds the next signing key. That key does not sign until {@code key rotate} is
+ * run.
+ */
 @Command(
         name = "prepare",
         description = "Add the next signing key in preparation for 'key rotate'.",

@@ -6,7 +6,7 @@ import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code key rotate}: changes the key that signs. */
+/** The {@code key rotate} command, which retires the signing key and switches to a new one, or replaces a lost key. */
 @Command(
         name = "rotate",
         description = "Rotate the signing key and print the new public key.",

@@ -15,7 +15,10 @@ import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code key save}: copies the private keys of all shards to a folder. */
+/**
+ * The {@code key save} command, which copies the private keys of all shards, and any records of key compromises, to a
+ * directory.
+ */
 @Command(
         name = "save",
         description = "Back up all shards' private keys to a directory.",

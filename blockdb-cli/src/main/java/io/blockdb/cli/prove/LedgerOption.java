@@ -15,7 +15,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The option that chooses one ledger of a cluster with shards. */
+/** The {@code --ledger} option, which selects one ledger of a sharded database. */
 public final class LedgerOption {
     @Option(
             names = "--ledger",
@@ -23,12 +23,12 @@ public final class LedgerOption {
             description = "In a sharded database: the shard's ledger id, as shown in its public keys.")
     private @Nullable String written;
 
-    /** The named ledger, or else all of them. */
+    /** Returns the ledger that {@code --ledger} names, or all ledgers if the option is absent. */
     public List<DatabaseProvider> all(DatabaseProvider source) throws IOException {
         return written == null ? each(source) : List.of(named(source));
     }
 
-    /** All ledgers of a server or a directory, in the order of the shards. It works also if they cannot sign. */
+    /** Returns all ledgers of a server or a directory, in shard order. This works even if they cannot sign. */
     static List<DatabaseProvider> each(DatabaseProvider source) throws IOException {
         RemoteDatabase server = RemoteShards.serverOf(source);
         if (server == null) {
@@ -42,13 +42,14 @@ public final class LedgerOption {
                         .toList();
     }
 
-    /** Empty without shards. */
+    /** Returns a server's ledger ids in shard order, or an empty list if it is not sharded. */
     private static List<LedgerId> ledgersOf(DatabaseProvider source, RemoteDatabase server) throws IOException {
         try {
             RemoteShards shards = RemoteShards.of(source);
             return shards == null ? List.of() : shards.layout().ledgers();
         } catch (CallException e) {
-            // The layout comes in a receipt, which a server without a key cannot make.
+            // The shard layout arrives in a receipt, which a server without a signing key cannot create. Use the
+            // cluster status instead.
             List<LedgerId> reported =
                     e.code() == ErrorCode.CONFLICT ? ShardHolders.ask(server).ledgers() : List.of();
             if (reported.isEmpty()) {
@@ -58,16 +59,16 @@ public final class LedgerOption {
         }
     }
 
-    /** The named ledger, or else the one that holds a key. */
+    /** Returns the ledger that {@code --ledger} names or, if the option is absent, the one that holds a record. */
     public DatabaseProvider ofKey(DatabaseProvider source, TableName table, byte[] key) throws IOException {
         RemoteShards shards = toChooseFrom(source);
         return shards == null ? named(source) : shards.shard(shards.shardOf(table, key));
     }
 
     /**
-     * The named ledger, or else the only one.
+     * Returns the ledger that {@code --ledger} names or, if the option is absent, the only ledger.
      *
-     * @throws UsageException if there are several and none is named
+     * @throws UsageException if the option is absent and a server has several ledgers
      */
     public DatabaseProvider one(DatabaseProvider source) throws IOException {
         RemoteShards shards = toChooseFrom(source);
@@ -78,7 +79,7 @@ public final class LedgerOption {
         return named(source);
     }
 
-    /** Whether this ledger is the named one, or none is named. */
+    /** Returns whether {@code --ledger} is absent or names the given ledger. */
     boolean allows(LedgerId ledger) {
         return written == null || parse(written).equals(ledger);
     }
@@ -95,12 +96,19 @@ public final class LedgerOption {
         return written == null ? RemoteShards.of(source) : null;
     }
 
-    /** Needs no signature, so that it also works for a ledger that has lost its key. */
+    /**
+     * Returns the ledger that {@code --ledger} names, or {@code source} if the option is absent. This needs no
+     * signature, so it also works for a ledger that has lost its key.
+     */
     private DatabaseProvider named(DatabaseProvider source) throws IOException {
         return written == null ? source : withId(source, parse(written));
     }
 
-    /** One ledger of a server or a directory. */
+    /**
+     * Returns the ledger with the given id, in a directory or on a server.
+     *
+     * @throws UsageException if the database has no such ledger
+     */
     static DatabaseProvider withId(DatabaseProvider source, LedgerId wanted) throws IOException {
         RemoteDatabase server = RemoteShards.serverOf(source);
         List<DatabaseProvider> candidates =

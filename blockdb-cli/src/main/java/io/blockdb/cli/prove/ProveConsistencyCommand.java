@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code prove-consistency}: proves that the ledger grew out of an older checkpoint. */
+/** The {@code prove-consistency} command, which prints a proof that the ledger extends an older checkpoint. */
 @Command(
         name = "prove-consistency",
         description = "Prove that the ledger extends an earlier checkpoint.",
@@ -104,7 +104,10 @@ public final class ProveConsistencyCommand extends BaseCommand {
         }
     }
 
-    /** Prints a proof from each checkpoint of a retired key to the end of that key. */
+    /**
+     * For each checkpoint in the {@code --from} file that a retired key has signed, prints a consistency proof to the
+     * tree at which the key list ends that key. Returns the exit code.
+     */
     private int proveEnds(Keyring keys) throws IOException, ProofException {
         List<Checkpoint> signed;
         try (ProofInput input = new ProofInput(session(), from)) {
@@ -134,7 +137,7 @@ public final class ProveConsistencyCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    /** With shards, the checkpoint says which ledger is meant. */
+    /** Returns the shard to which a checkpoint belongs, or the whole database if it has no such shard. */
     private DatabaseProvider ledgerOf(Checkpoint older) throws IOException {
         DatabaseProvider source = database();
         RemoteShards shards = RemoteShards.of(source);
@@ -142,7 +145,10 @@ public final class ProveConsistencyCommand extends BaseCommand {
         return shards == null || shard < 0 ? source : shards.shard(shard);
     }
 
-    /** An evidence file has a checkpoint for each shard. The other file says which one is meant. */
+    /**
+     * Selects the candidate that belongs to the same ledger as the other file's checkpoint, or else the first. An
+     * evidence file yields several candidates, one for each shard.
+     */
     private static Checkpoint ofSameLedger(List<Checkpoint> candidates, List<Checkpoint> others) {
         if (candidates.size() > 1 && others.size() != 1) {
             throw new UsageException(
@@ -169,7 +175,10 @@ public final class ProveConsistencyCommand extends BaseCommand {
         }
     }
 
-    /** Returns the proof, or nothing if there is none; then an error was printed. */
+    /**
+     * Returns the consistency proof between two checkpoints. If their sizes are out of order or exceed the ledger,
+     * prints an error and returns empty.
+     */
     private Optional<ConsistencyProof> prove(Database db, Checkpoint older, Checkpoint newer) throws IOException {
         long blocks = db.height() + 1;
         if (older.treeSize() > newer.treeSize() || newer.treeSize() > blocks) {

@@ -24,7 +24,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code receipt}: prints the receipt that proves an entry to others. */
+/** The {@code receipt} command, which prints the receipt (inclusion proof) of an entry. */
 @Command(
         name = "receipt",
         description = "Print a receipt (inclusion proof) for a key's entry.",
@@ -88,8 +88,9 @@ public final class ReceiptCommand extends BaseCommand {
                 : WriteLimits.key((encoding == null ? Encoding.TEXT : encoding).decode("KEY", text));
         TableName name = table.toRead();
         DatabaseProvider source = key == null ? ledger.one(database()) : ledger.ofKey(database(), name, key);
-        SigningSource.Finder finder = db -> key == null ? EntryKey.of(any(db)) : find(db, name, key);
-        // One shard cannot resolve a cross-shard snapshot.
+        SigningSource.Finder finder = db -> key == null ? EntryKey.of(validSequence(db)) : find(db, name, key);
+        // A single shard cannot resolve a cross-shard snapshot, so in that case look up the entry in the whole
+        // database.
         boolean acrossShards = at != null && at.cut() != null;
         if (acrossShards && key != null) {
             Optional<EntryKey> found = database().reading(db -> Optional.ofNullable(find(db, name, key)));
@@ -114,7 +115,7 @@ public final class ReceiptCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    private long any(Database db) throws IOException {
+    private long validSequence(Database db) throws IOException {
         long wanted = sequence == null ? -1 : sequence;
         long entries = db.now().entries();
         if (wanted >= entries) {
@@ -127,9 +128,12 @@ public final class ReceiptCommand extends BaseCommand {
         return wanted;
     }
 
-    /** The key's entry, or null if there is none. */
+    /**
+     * Returns the key's entry that {@code --sequence} or {@code --at} selects, by default the latest, or null if there
+     * is none.
+     */
     private @Nullable EntryKey find(Database db, TableName name, byte[] key) throws IOException {
-        long wanted = sequence == null ? -1 : any(db);
+        long wanted = sequence == null ? -1 : validSequence(db);
         List<Entry> revisions = Database.history(AtOption.of(db, at), name, key);
         for (Entry found : revisions) {
             long number = found.revision().sequence();

@@ -9,14 +9,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** The file of {@code --receipt}. An existing file is replaced, so that a command can be repeated. */
+/**
+ * Validates and writes the output file of {@code --receipt}. An existing file is replaced, so that a command can be
+ * repeated.
+ */
 public final class ReceiptFile {
     private ReceiptFile() {}
 
     /**
-     * Checks the name of the file before a command does anything.
+     * Validates the path of {@code --receipt} before the command changes anything. Does nothing if the path is null.
      *
-     * @throws UsageException if a file cannot have this name
+     * @throws UsageException if the path is {@code -}, empty or a directory, or its parent directory does not exist
      */
     public static void check(@Nullable Path file) {
         if (file != null && file.toString().equals("-")) {
@@ -25,7 +28,11 @@ public final class ReceiptFile {
         check("--receipt", file);
     }
 
-    /** As {@link #check(Path)}, for the file of another option. */
+    /**
+     * Validates the path of the named option's output file. Does nothing if the path is null.
+     *
+     * @throws UsageException if the path is {@code -}, empty or a directory, or its parent directory does not exist
+     */
     public static void check(String option, @Nullable Path file) {
         if (file == null) {
             return;
@@ -39,7 +46,7 @@ public final class ReceiptFile {
         }
     }
 
-    /** Writes a receipt. The file gets its name only when it is complete and on disk. */
+    /** Writes a receipt atomically: the file appears under its name only when it is complete and on disk. */
     public static void write(Path file, Receipt receipt) throws IOException {
         AtomicOutputFile.write(file, (receipt.toJson() + "\n").getBytes(StandardCharsets.UTF_8));
     }

@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** The shards of a cluster and their members, as a server reports them. This needs no signature. */
+/**
+ * The members that hold each shard, according to one server's cluster status. Unlike the shard layout, that status is
+ * available without a signing key.
+ */
 final class ShardHolders {
     private final String self;
     private final List<? extends Map<?, ?>> shards;
@@ -31,7 +34,10 @@ final class ShardHolders {
                 : List.of();
     }
 
-    /** The ledgers in the order of the shards. Empty without shards, and while the server does not know them. */
+    /**
+     * Returns the ledger ids in shard order. The list is empty without shards, or while the server lacks any of the
+     * ids.
+     */
     List<LedgerId> ledgers() {
         List<String> ids = shards.stream()
                 .map(shard -> String.valueOf(shard.get("ledger_id")))
@@ -39,12 +45,12 @@ final class ShardHolders {
         return ids.contains("") ? List.of() : ids.stream().map(LedgerId::parse).toList();
     }
 
-    /** Whether the server that was asked holds a shard. */
+    /** Returns whether the queried server holds a replica of a shard. */
     boolean isHere(int shard) {
         return members(shard).contains(self);
     }
 
-    /** The other members that hold a shard. */
+    /** Returns the members, other than the queried server, that hold a replica of a shard. */
     Set<String> others(int shard) {
         return members(shard).stream().filter(name -> !name.equals(self)).collect(Collectors.toSet());
     }

@@ -15,9 +15,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides checkpoints and receipts. Opens the database for writing only if something must be signed.
+ * Provides checkpoints and receipts, and opens the database for writing only if a new checkpoint must be signed.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class SigningSource {
     private final DatabaseProvider source;
@@ -28,22 +28,26 @@ public final class SigningSource {
         this.messages = messages;
     }
 
-    /** Finds the entry for a receipt. */
+    /** Looks up the entry for which a receipt is requested. */
     @FunctionalInterface
     public interface Finder {
-        /** The entry, or null if there is none. */
+        /** Returns the entry's sequence and key, or null if there is no such entry. */
         @Nullable
         EntryKey entry(Database db) throws IOException;
     }
 
-    /** The result of asking for a receipt without signing. */
+    /**
+     * The result of a read-only attempt to get a receipt. The entry is null if it does not exist, and the receipt is
+     * also null if no signed checkpoint covers the entry yet.
+     */
     private record ReceiptLookup(
             @Nullable EntryKey entry, @Nullable Receipt receipt) {}
 
     /**
-     * The receipt of an entry, or null if there is no such entry.
+     * Returns the receipt of an entry, or null if there is no such entry. Signs a new checkpoint if none covers the
+     * entry.
      *
-     * @throws CannotSignException if no signed checkpoint covers it, and none can be signed
+     * @throws CannotSignException if that checkpoint cannot be signed
      */
     @Nullable
     public Receipt receipt(Finder finder) throws IOException {
@@ -75,8 +79,8 @@ public final class SigningSource {
     }
 
     /**
-     * Returns the newest signed checkpoint. If it does not cover every block and the directory can be written to, signs
-     * a new one.
+     * Returns a checkpoint that covers every block, and signs one if necessary. If the directory is read-only or in
+     * use, prints a note and returns the newest existing checkpoint instead.
      */
     public Checkpoint checkpoint() throws IOException {
         Optional<Checkpoint> newest = source.reading(SigningSource::covering);
@@ -103,20 +107,23 @@ public final class SigningSource {
         }
     }
 
-    /** Returns the newest signed checkpoint if it covers at least {@code size} blocks, else signs a new one. */
+    /**
+     * Returns the newest signed checkpoint if it covers at least {@code size} blocks, and otherwise the result of
+     * {@link #checkpoint()}.
+     */
     public Checkpoint checkpoint(long size) throws IOException {
         Optional<Checkpoint> newest =
                 source.reading(db -> Optional.ofNullable(db.proofs().newestCheckpoint()));
         return newest.isPresent() && newest.get().treeSize() >= size ? newest.get() : checkpoint();
     }
 
-    /** The newest signed checkpoint, if it covers every block. */
+    /** Returns the newest signed checkpoint if it covers every block, and otherwise empty. */
     private static Optional<Checkpoint> covering(Database db) throws IOException {
         Checkpoint signed = db.proofs().newestCheckpoint();
         return signed != null && signed.treeSize() > db.height() ? Optional.of(signed) : Optional.empty();
     }
 
-    /** Whether a failure means that the directory cannot be written to. */
+    /** Returns whether a failure was caused by missing write permission or a read-only file system. */
     public static boolean unwritable(FileSystemException e) {
         return e instanceof AccessDeniedException
                 || String.valueOf(e.getReason()).contains("Read-only file system");

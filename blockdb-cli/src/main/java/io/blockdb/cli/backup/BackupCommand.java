@@ -25,7 +25,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code backup}: copies the database into a directory, checked as it is written. */
+/** The {@code backup} command, which creates or updates a snapshot backup in a directory, and verifies the copy. */
 @Command(
         name = "backup",
         subcommands = {BackupVerifyCommand.class, BackupNewKeyCommand.class},
@@ -75,8 +75,8 @@ public final class BackupCommand extends SentenceCommand {
             Column.flag("recorded", ""),
             Column.number("segments_shared", ""));
 
-    /** What shards add to {@link #COLUMNS}. */
-    private static final List<Column> OF_SHARDS =
+    /** The JSON fields that follow {@link #COLUMNS} for a sharded database. */
+    private static final List<Column> SHARD_COLUMNS =
             List.of(Column.text("cut", ""), new Column("shards", "", Column.Kind.OBJECT));
 
     @Parameters(
@@ -213,7 +213,7 @@ public final class BackupCommand extends SentenceCommand {
         List<Object> cells = new ArrayList<>(
                 cells(root().remote() ? directory : directory.toAbsolutePath().normalize(), report));
         if (!report.shards().isEmpty()) {
-            columns.addAll(OF_SHARDS);
+            columns.addAll(SHARD_COLUMNS);
             cells.add(report.cut());
             cells.add(ShardObjects.of(
                     report.shards().size(),

@@ -30,7 +30,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that say whose signatures prove a backup, and what decrypts it. */
+/**
+ * The options that give the trusted public keys for a backup, and its decryption key. This class also reports what the
+ * backup's signatures leave unproved.
+ */
 final class BackupKeys {
     @Option(
             names = "--key",
@@ -52,14 +55,17 @@ final class BackupKeys {
             description = "The key file of an encrypted continuous backup.")
     private @Nullable Path keyFile;
 
-    /** The ledgers whose backup ends before the retired key that has signed it. */
+    /** The ledgers whose backup is signed by a retired key, but ends before that key's last valid block. */
     private final Set<LedgerId> unproved = new HashSet<>();
 
-    /** For each ledger, how many blocks it had when the key list last retired a key. */
+    /** For each ledger, the largest block count at which the key list retires a key. */
     private final Map<LedgerId, Long> listedBlocks = new HashMap<>();
 
-    /** A restore asks this only if the backup lacks the blocks for a proof. */
-    private final RetiredKeyPolicy past = new RetiredKeyPolicy() {
+    /**
+     * Accepts a checkpoint that a retired key has signed, and records its ledger as unproved. A restore consults this
+     * policy only if the backup ends before the key's last valid block.
+     */
+    private final RetiredKeyPolicy retiredKeyPolicy = new RetiredKeyPolicy() {
         @Override
         public boolean leadsTo(Checkpoint checkpoint, KeyEnd end) {
             return false;
@@ -71,12 +77,15 @@ final class BackupKeys {
         }
     };
 
-    /** What the signatures of a ledger leave unproved, in the words of {@code check}. */
+    /**
+     * Returns the JSON field {@code unproved} for a restored ledger: "retired-key", as in {@code check}, if its
+     * signature is unconfirmed, and otherwise an empty list.
+     */
     List<String> unproved(RestoreReport report) {
         return unproved.contains(report.ledgerId()) ? List.of("retired-key") : List.of();
     }
 
-    /** The key list, or null if the keys are plain. */
+    /** Returns {@code --key} as a key list, or null if the option has plain keys or is absent. */
     @Nullable
     KeyList list() {
         return TrustedKeys.list("--key", signers);
@@ -106,21 +115,21 @@ final class BackupKeys {
         return threshold == null ? 1 : threshold;
     }
 
-    /** The verifier of a backup with one ledger, or null if no key was given. */
+    /** Returns the checkpoint verifier for a backup of a single ledger, or null if {@code --key} is absent. */
     @Nullable
     CheckpointVerifier verifier() {
         int needed = threshold();
         return signers.isEmpty()
                 ? null
-                : rememberEnds(TrustedKeys.verifier(signers, needed).forThePast(past));
+                : rememberEnds(TrustedKeys.verifier(signers, needed).forThePast(retiredKeyPolicy));
     }
 
-    /** A verifier for each ledger that the keys belong to. */
+    /** Returns one checkpoint verifier for each ledger in {@code --key}; none if the option is absent. */
     List<CheckpointVerifier> verifiers() {
         int needed = threshold();
         List<CheckpointVerifier> verifiers = new ArrayList<>();
         if (hasSigners()) {
-            Keyring keyring = TrustedKeys.keyring(signers, needed).forThePast(past);
+            Keyring keyring = TrustedKeys.keyring(signers, needed).forThePast(retiredKeyPolicy);
             for (LedgerId ledger : keyring.ledgers()) {
                 try {
                     verifiers.add(rememberEnds(keyring.of(ledger)));
@@ -138,7 +147,8 @@ final class BackupKeys {
     }
 
     /**
-     * Takes the keys of a restored ledger. If it has retired all that the key list ends, no change of keys is missing.
+     * Compares a restored ledger's keys with the key list. If the ledger has retired every key that the list retires,
+     * no rotation is missing, and {@link #notes(List)} omits its warning about that.
      */
     void compareWith(List<LedgerKey> restored) {
         KeyList list = list();
@@ -156,7 +166,10 @@ final class BackupKeys {
         }
     }
 
-    /** What the signatures have not proved. Each note comes once, and names its shards unless it is about all. */
+    /**
+     * Returns notes on what the signatures leave unproved. Each note appears once, and names the shards that it
+     * concerns unless it concerns all.
+     */
     List<String> notes(List<RestoreReport> reports) {
         Map<String, List<Integer>> found = new LinkedHashMap<>();
         for (int shard = 0; shard < reports.size(); shard++) {

@@ -13,9 +13,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** An argument that names a backup: a URL or a directory. */
+/**
+ * A command-line argument that names a backup, by URL or by directory.
+ *
+ * @param text the argument as typed
+ * @param directory the same argument as a path, which is meaningless for a URL
+ */
 record BackupLocation(String text, Path directory) {
-    /** The first argument of a command. It has the type of a path, so that shells complete it. */
+    /**
+     * Returns the location in a command's first positional argument. That argument is declared as a path, so that
+     * shells complete it, and a URL must therefore be taken from its original text.
+     */
     static BackupLocation of(CommandSpec command, Path directory) {
         return new BackupLocation(
                 command.positionalParameters().get(0).originalStringValues().get(0), directory);
@@ -25,17 +33,17 @@ record BackupLocation(String text, Path directory) {
         return Buckets.isUrl(text);
     }
 
-    /** Whether it is a directory that {@code backup DIR} has written. */
+    /** Returns whether the location is a snapshot backup, as written by {@code backup DIR}. */
     boolean isCopy() {
         return !isUrl() && (Files.exists(directory.resolve("LOCK")) || Files.exists(directory.resolve("shard-0/LOCK")));
     }
 
-    /** Whether it is a URL, or a directory with a continuous backup. */
+    /** Returns whether the location is a URL, or a directory that holds a continuous backup. */
     boolean isContinuous(CliSession session) throws IOException {
         return isUrl() || (!text.isBlank() && ContinuousBackup.isIn(bucket(session)));
     }
 
-    /** Whether it is a directory that contains another one, or lies in it. */
+    /** Returns whether the location is a directory that contains {@code other}, or lies inside it. */
     boolean overlaps(Path other) {
         if (isUrl()) {
             return false;

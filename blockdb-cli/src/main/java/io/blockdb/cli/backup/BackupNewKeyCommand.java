@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code backup new-key}: makes the key of an encrypted continuous backup. */
+/** The {@code backup new-key} command, which generates or rotates the encryption key for continuous backup. */
 @Command(
         name = "new-key",
         description = "Generate an encryption key for continuous backup.",

@@ -22,7 +22,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code backup verify}: checks a continuous backup without restoring it. */
+/** The {@code backup verify} command, which checks a continuous backup without restoring it. */
 @Command(
         name = "verify",
         description = "Check a continuous backup without restoring it.",
@@ -48,7 +48,7 @@ final class BackupVerifyCommand extends SentenceCommand {
             Column.number("erased_kept", ""),
             Column.number("old_objects", ""),
             new Column("shards", "", Column.Kind.OBJECT));
-    private static final List<Column> OF_LEDGER = List.of(
+    private static final List<Column> LEDGER_COLUMNS = List.of(
             Column.text("ledger_id", ""),
             Column.number("blocks", ""),
             Column.number("entries", ""),
@@ -66,13 +66,13 @@ final class BackupVerifyCommand extends SentenceCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        BackupLocation place = BackupLocation.of(spec(), backup);
-        if (place.isCopy()) {
-            throw new UsageException(Text.printable(place.text())
+        BackupLocation location = BackupLocation.of(spec(), backup);
+        if (location.isCopy()) {
+            throw new UsageException(Text.printable(location.text())
                     + " is a snapshot backup, not a continuous backup; check it with a test restore:"
                     + " 'blockdb-cli -d NEW restore DIR --detached'");
         }
-        Bucket bucket = place.bucket(session());
+        Bucket bucket = location.bucket(session());
         BucketReport report;
         try (ProgressBar bar = new ProgressBar(session(), "Verifying")) {
             report = ContinuousBackup.verify(
@@ -119,7 +119,7 @@ final class BackupVerifyCommand extends SentenceCommand {
                     report.oldObjects(),
                     ShardObjects.of(
                             report.ledgers().size(),
-                            OF_LEDGER,
+                            LEDGER_COLUMNS,
                             shard -> cells(report.ledgers().get(shard))));
         }
     }

@@ -7,7 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the operator does about protections after a restore. {@code WaysBackTest} runs the commands in these sentences.
+ * The advice that {@code restore} prints about <i>protections</i>: legal holds, retention extensions, permission
+ * revocations and key retirements that came after the restored blocks. {@code WaysBackTest} runs the commands in these
+ * messages.
  */
 final class ProtectionAdvice {
     static final String SKIP = "--skip-later-protections";
@@ -19,8 +21,10 @@ final class ProtectionAdvice {
     private ProtectionAdvice() {}
 
     /**
-     * @param onlySigned whether the operator has given keys
-     * @param skipped whether the operator has given {@link #SKIP}
+     * Returns the notes that apply to a restore's result.
+     *
+     * @param onlySigned whether {@code --key} was given, so that only signed changes were carried over
+     * @param skipped whether {@link #SKIP} was given
      */
     static List<String> of(RestoreResult result, Path directory, boolean onlySigned, boolean skipped) {
         ProtectionReport report = result.protections();

@@ -40,7 +40,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code restore}: makes a database from a backup, which is checked first. */
+/**
+ * The {@code restore} command, which verifies a snapshot backup or a continuous backup, and creates a database from it.
+ */
 @Command(
         name = "restore",
         description = "Restore a backup, optionally to a point in time.",
@@ -85,8 +87,8 @@ public final class RestoreCommand extends SentenceCommand {
             Column.flag("with_keys", ""),
             new Column("unproved", "", Column.Kind.OBJECT));
 
-    /** What a continuous backup or {@code --drop-unsigned} adds to {@link #COLUMNS}. */
-    private static final List<Column> OF_RESULT = List.of(
+    /** The JSON fields that follow {@link #COLUMNS} for a continuous backup, or with {@code --drop-unsigned}. */
+    private static final List<Column> RESULT_COLUMNS = List.of(
             Column.time("newest_block", ""),
             Column.flag("read_only", ""),
             Column.number("later_erasures", ""),
@@ -144,15 +146,16 @@ public final class RestoreCommand extends SentenceCommand {
             throw new UsageException(
                     ProtectionAdvice.SKIP + " needs --at or --salvage: other restores do not carry over later changes");
         }
-        BackupLocation place = BackupLocation.of(spec(), backup);
+        BackupLocation location = BackupLocation.of(spec(), backup);
         Path directory = root().directory();
-        if (place.isContinuous(session())) {
-            restoreContinuous(place, directory, format);
-        } else if (!Files.exists(place.directory())) {
-            throw new NoDatabaseException("there is no backup at " + place.text() + ": the directory does not exist");
+        if (location.isContinuous(session())) {
+            restoreContinuous(location, directory, format);
+        } else if (!Files.exists(location.directory())) {
+            throw new NoDatabaseException(
+                    "there is no backup at " + location.text() + ": the directory does not exist");
         } else if (keys.hasKeyFile()) {
             throw new UsageException(
-                    "--backup-key needs a continuous backup, and " + Text.printable(place.text()) + " is not one");
+                    "--backup-key needs a continuous backup, and " + Text.printable(location.text()) + " is not one");
         } else if (salvage) {
             throw new UsageException(
                     "--salvage needs a continuous backup. For a corrupt snapshot backup, use 'verify --repair'");
@@ -160,7 +163,7 @@ public final class RestoreCommand extends SentenceCommand {
             throw new UsageException(
                     "--at needs a continuous backup. To read an earlier state of a snapshot backup, use --at"
                             + " with 'get', 'scan' or 'export'");
-        } else if (Restore.hasShards(place.directory(), root().options())) {
+        } else if (Restore.hasShards(location.directory(), root().options())) {
             if (dropUnsigned) {
                 throw new UsageException(
                         "--drop-unsigned cannot truncate a sharded snapshot backup, because that could split a"
@@ -169,7 +172,7 @@ public final class RestoreCommand extends SentenceCommand {
             List<RestoreReport> reports;
             try (ProgressBar bar = new ProgressBar(session(), "Restoring")) {
                 reports = Restore.restoreShards(
-                        place.directory(),
+                        location.directory(),
                         directory,
                         root().options(),
                         keys.verifiers(),
@@ -178,17 +181,19 @@ public final class RestoreCommand extends SentenceCommand {
             }
             print(reports, directory, format, null);
         } else {
-            restoreOne(place.directory(), directory, format);
+            restoreOne(location.directory(), directory, format);
         }
         if (detached) {
             MemberFiles.detach(directory);
         }
-        recordThefts(directory);
+        recordCompromisedKeys(directory);
         return ExitCode.DONE;
     }
 
-    /** The key list may be newer than the backup. */
-    private void recordThefts(Path directory) throws IOException {
+    /**
+     * Records the key list's compromised keys in the restored shards, because the list may be newer than the backup.
+     */
+    private void recordCompromisedKeys(Path directory) throws IOException {
         KeyList list = keys.list();
         if (list == null) {
             return;
@@ -209,7 +214,9 @@ public final class RestoreCommand extends SentenceCommand {
         T run(ProgressBar bar) throws IOException;
     }
 
-    /** Shows progress, and says after a failure what is left behind. */
+    /**
+     * Runs a restore with a progress bar. After a failure, prints a note if a partial copy remains that can be resumed.
+     */
     private <T> T restore(Path directory, Work<T> work) throws IOException {
         try (ProgressBar bar = new ProgressBar(session(), "Restoring")) {
             return work.run(bar);
@@ -234,12 +241,12 @@ public final class RestoreCommand extends SentenceCommand {
         }
     }
 
-    private void restoreContinuous(BackupLocation place, Path directory, OutputFormat format) throws IOException {
+    private void restoreContinuous(BackupLocation location, Path directory, OutputFormat format) throws IOException {
         AtOption until = at;
         if (until != null && until.cut() != null) {
             throw new UsageException("--at: restore does not accept a cross-shard snapshot (cut); specify a time");
         }
-        if (place.overlaps(directory)) {
+        if (location.overlaps(directory)) {
             throw new UsageException("the restored database needs its own directory, outside the backup");
         }
         RestoreRequest request = new RestoreRequest(
@@ -251,7 +258,7 @@ public final class RestoreCommand extends SentenceCommand {
         RestoreResult result = restore(
                 directory,
                 bar -> ContinuousBackup.restore(
-                        place.bucket(session()),
+                        location.bucket(session()),
                         keys.encryption(),
                         directory,
                         root().options(),
@@ -318,7 +325,12 @@ public final class RestoreCommand extends SentenceCommand {
         }
     }
 
-    /** @param newest says where the restored blocks end */
+    /**
+     * Warns that writing to the restored database may fork the ledger, and that later erasures and revocations must be
+     * repeated.
+     *
+     * @param newest a clause that states where the restored blocks end
+     */
     private void warnOfFork(String newest) {
         messages()
                 .note(newest + ". If the original wrote later ones, a write here forks the ledger: their"
@@ -332,15 +344,19 @@ public final class RestoreCommand extends SentenceCommand {
         }
     }
 
-    /** @param result null for a copy without {@code --drop-unsigned} */
+    /**
+     * Prints the outcome of a restore, followed by notes on what the operator must do next.
+     *
+     * @param result null for a snapshot backup without {@code --drop-unsigned}
+     */
     private void print(List<RestoreReport> reports, Path directory, OutputFormat format, @Nullable RestoreResult result)
             throws IOException {
-        IntFunction<Path> places = shard -> shard == 0 ? directory : directory.resolve("shards/" + shard);
+        IntFunction<Path> shardDirectories = shard -> shard == 0 ? directory : directory.resolve("shards/" + shard);
         if (format == OutputFormat.JSON) {
-            printJson(reports, places, result);
+            printJson(reports, shardDirectories, result);
         } else {
             for (int shard = 0; shard < reports.size(); shard++) {
-                print(reports.get(shard), places.apply(shard));
+                print(reports.get(shard), shardDirectories.apply(shard));
             }
             printLosses(directory.resolve(RestoreResult.LOST), result);
             if (result != null) {
@@ -353,8 +369,8 @@ public final class RestoreCommand extends SentenceCommand {
         }
         if (result != null && result.protections().keysChanged()) {
             for (int shard = 0; shard < reports.size(); shard++) {
-                try (BlockDb db =
-                        BlockDb.open(places.apply(shard), root().options().withReadOnly(true))) {
+                try (BlockDb db = BlockDb.open(
+                        shardDirectories.apply(shard), root().options().withReadOnly(true))) {
                     keys.compareWith(db.keys());
                 }
             }
@@ -379,7 +395,11 @@ public final class RestoreCommand extends SentenceCommand {
         }
     }
 
-    /** @param list the file in which the restore has listed what it lacks */
+    /**
+     * Prints a summary of the data that could not be restored, if there is any.
+     *
+     * @param list the file in which the restore has listed that data
+     */
     private void printLosses(Path list, @Nullable RestoreResult result) throws IOException {
         String listed = Text.printable(list.toString()) + " lists them";
         if (result != null && !result.missingKeys().isEmpty()) {
@@ -409,19 +429,20 @@ public final class RestoreCommand extends SentenceCommand {
         }
     }
 
-    private void printJson(List<RestoreReport> reports, IntFunction<Path> places, @Nullable RestoreResult result)
+    private void printJson(
+            List<RestoreReport> reports, IntFunction<Path> shardDirectories, @Nullable RestoreResult result)
             throws IOException {
         List<Column> columns = new ArrayList<>(COLUMNS);
-        List<Object> cells = new ArrayList<>(cells(reports.get(0), places.apply(0)));
+        List<Object> cells = new ArrayList<>(cells(reports.get(0), shardDirectories.apply(0)));
         if (reports.size() > 1) {
             columns.subList(1, columns.size()).clear();
             cells.subList(1, cells.size()).clear();
             columns.add(new Column("shards", "", Column.Kind.OBJECT));
-            cells.add(
-                    ShardObjects.of(reports.size(), COLUMNS, shard -> cells(reports.get(shard), places.apply(shard))));
+            cells.add(ShardObjects.of(
+                    reports.size(), COLUMNS, shard -> cells(reports.get(shard), shardDirectories.apply(shard))));
         }
         if (result != null) {
-            columns.addAll(OF_RESULT);
+            columns.addAll(RESULT_COLUMNS);
             cells.addAll(List.of(
                     result.report().time(),
                     result.isReadOnly(),

@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
 
-/** Turns a row for each shard into a cell of JSON objects. */
+/**
+ * Builds the JSON field {@code shards}: one object for each shard, with its number and its row's values by column name.
+ */
 final class ShardObjects {
     private ShardObjects() {}
 

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 
 /** Reports the incomplete copy that is left when copying a database fails, for example because the disk is full. */
 final class UnfinishedCopy {
-    /** The file that marks a copy as incomplete. */
+    /** The name of the marker file of an incomplete copy. */
     private static final String MARK = "BACKUP.part";
 
     private UnfinishedCopy() {}

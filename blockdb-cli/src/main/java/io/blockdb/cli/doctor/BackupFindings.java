@@ -8,11 +8,17 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reminds the operator of the key of an encrypted backup. No program can see whether a copy of it exists. */
+/**
+ * The {@code doctor} finding that reminds the operator to keep a copy of an encrypted backup's key. It is only a
+ * reminder, because no program can check that a copy exists.
+ */
 final class BackupFindings {
     private BackupFindings() {}
 
-    /** From what a server has noted in its data directory. */
+    /**
+     * Returns the reminder if the data directory's {@code BACKUP_WRITER} file, which a server writes, names a backup
+     * key.
+     */
     static List<Finding> of(Path directory) throws IOException {
         Path file = directory.resolve("BACKUP_WRITER");
         List<String> lines = Files.isReadable(file) ? Files.readAllLines(file, ISO_8859_1) : List.of();

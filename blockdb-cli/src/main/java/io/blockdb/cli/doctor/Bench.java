@@ -24,27 +24,27 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /**
- * Measures the performance of this machine and of one directory in short runs. Each run ends after some time, or after
- * a number of operations, which limits how much it writes. Keys have 16 bytes. Values have 100 bytes, which compress to
- * about half.
+ * The short benchmarks of the {@code bench} command: SHA-256, fsync, puts, gets and batches in one directory. Each ends
+ * after its share of the time, or after a maximum number of operations, which limits how much it writes. Keys have 16
+ * bytes. Values have 100 bytes, and compress to about half.
  */
 final class Bench {
-    /** The most bytes that all measurements together may write to the directory. */
+    /** An upper bound on the bytes that all benchmarks together write to the directory. */
     static final long BYTES_MAX = 512L << 20;
 
     private static final int PUTS_MAX = 500_000;
     private static final int BATCHES_MAX = 500;
-    private static final int BATCH = 1000;
+    private static final int BATCH_SIZE = 1000;
     private static final int SYNCS_MAX = 50_000;
     private static final int CLIENTS = 8;
-    private static final int VALUE = 100;
+    private static final int VALUE_BYTES = 100;
 
     /**
-     * What was measured.
+     * The result of one benchmark.
      *
-     * @param operations how many there were
-     * @param nanos how long they took in all
-     * @param latencies how long each took
+     * @param operations the number of operations
+     * @param nanos the total elapsed time in nanoseconds
+     * @param latencies the latencies of the individual operations
      */
     record Measurement(String name, long operations, long nanos, LatencyHistogram latencies) {
         double perSecond() {
@@ -52,7 +52,7 @@ final class Bench {
         }
     }
 
-    /** One operation; {@code number} counts them. */
+    /** One benchmarked operation. {@code number} is its index, from which its key and value are derived. */
     private interface Operation {
         void run(long number) throws IOException;
     }
@@ -60,14 +60,14 @@ final class Bench {
     private final Path directory;
     private final long nanos;
     private final Cancellation cancellation;
-    private final List<Measurement> measures = new ArrayList<>();
+    private final List<Measurement> measurements = new ArrayList<>();
     private final byte[] values = new byte[1 << 20];
 
     /**
-     * Prepares a run.
+     * Prepares the benchmarks.
      *
-     * @param directory an empty directory
-     * @param nanos about how long the whole run may take
+     * @param directory an empty directory for their files
+     * @param nanos the approximate total duration in nanoseconds
      */
     Bench(Path directory, long nanos, Cancellation cancellation) {
         this.directory = directory;
@@ -75,7 +75,7 @@ final class Bench {
         this.cancellation = cancellation;
         SplittableRandom random = new SplittableRandom(17);
         for (int i = 0; i < values.length; i++) {
-            values[i] = i % VALUE < VALUE / 2 ? (byte) random.nextInt() : (byte) 'v';
+            values[i] = i % VALUE_BYTES < VALUE_BYTES / 2 ? (byte) random.nextInt() : (byte) 'v';
         }
     }
 
@@ -105,7 +105,7 @@ final class Bench {
             listener.accept("batch");
             measure("batch of 1,000, synced", 0.14, BATCHES_MAX, number -> db.write(batch(number)));
         }
-        return measures;
+        return measurements;
     }
 
     private void sha256() throws IOException {
@@ -118,7 +118,7 @@ final class Bench {
         }
     }
 
-    /** Measures a small append to a file with a sync: no commit can be faster. */
+    /** Measures a small append followed by an fsync, which is the lower bound for the latency of a durable commit. */
     private void appendAndSync() throws IOException {
         ByteBuffer record = ByteBuffer.allocateDirect(256);
         try (FileChannel file = FileChannel.open(
@@ -133,17 +133,17 @@ final class Bench {
         }
     }
 
-    private long measure(String name, double part, int most, Operation operation) throws IOException {
+    private long measure(String name, double timeShare, int maxOperations, Operation operation) throws IOException {
         long begin = System.nanoTime();
-        LatencyHistogram latencies = repeat(begin + (long) (nanos * part), most, 0, operation);
-        measures.add(new Measurement(name, latencies.count(), System.nanoTime() - begin, latencies));
+        LatencyHistogram latencies = repeat(begin + (long) (nanos * timeShare), maxOperations, 0, operation);
+        measurements.add(new Measurement(name, latencies.count(), System.nanoTime() - begin, latencies));
         return latencies.count();
     }
 
-    private LatencyHistogram repeat(long end, int most, long first, Operation operation) throws IOException {
+    private LatencyHistogram repeat(long end, int maxOperations, long first, Operation operation) throws IOException {
         LatencyHistogram latencies = new LatencyHistogram();
         long before = System.nanoTime();
-        while (before - end < 0 && latencies.count() < most) {
+        while (before - end < 0 && latencies.count() < maxOperations) {
             cancellation.check();
             operation.run(first + latencies.count());
             long after = System.nanoTime();
@@ -168,7 +168,7 @@ final class Bench {
             for (Future<LatencyHistogram> each : running) {
                 all.add(each.get());
             }
-            measures.add(new Measurement("put, synced, 8 clients", all.count(), System.nanoTime() - begin, all));
+            measurements.add(new Measurement("put, synced, 8 clients", all.count(), System.nanoTime() - begin, all));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new Cancellation.CancelledException();
@@ -185,23 +185,24 @@ final class Bench {
 
     private WriteBatch batch(long number) {
         WriteBatch batch = new WriteBatch();
-        for (long i = 0; i < BATCH; i++) {
-            long each = ((long) CLIENTS + 1 << 32) + number * BATCH + i;
+        for (long i = 0; i < BATCH_SIZE; i++) {
+            long each = ((long) CLIENTS + 1 << 32) + number * BATCH_SIZE + i;
             batch.put(TableName.DEFAULT, key(each), value(each));
         }
         return batch;
     }
 
-    /** A key of 16 bytes. The keys of consecutive numbers are far apart. */
+    /** Returns a 16-byte key for a number. Multiplicative hashing scatters consecutive numbers over the key space. */
     private static byte[] key(long number) {
         String digits = Long.toHexString(number * 0x9E3779B97F4A7C15L);
         return ("0".repeat(16 - digits.length()) + digits).getBytes(US_ASCII);
     }
 
     private byte[] value(long number) {
-        int at = (int) Math.floorMod(number * 7919 % (values.length / VALUE - 1) * VALUE, (long) values.length - VALUE);
-        byte[] value = new byte[VALUE];
-        System.arraycopy(values, at, value, 0, VALUE);
+        int at = (int) Math.floorMod(
+                number * 7919 % (values.length / VALUE_BYTES - 1) * VALUE_BYTES, (long) values.length - VALUE_BYTES);
+        byte[] value = new byte[VALUE_BYTES];
+        System.arraycopy(values, at, value, 0, VALUE_BYTES);
         return value;
     }
 }

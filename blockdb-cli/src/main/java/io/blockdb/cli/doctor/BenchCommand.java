@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code bench}: measures the performance of this machine and of a directory's disk. */
+/** The {@code bench} command, which measures the performance of this machine and of a directory's disk. */
 @Command(
         name = "bench",
         description = "Benchmark this machine and its disk.",
@@ -48,7 +48,7 @@ public final class BenchCommand extends RecordsCommand {
             Column.nanos("p50_nanos", "P50"),
             Column.nanos("p99_nanos", "P99"));
 
-    /** A faster sync cannot have reached a disk. */
+    /** The fsync latency below which the data cannot have reached a disk, and a warning is printed. */
     private static final long SYNC_TOO_FAST_NANOS = 5_000;
 
     @Option(names = "--dir", paramLabel = "DIR", description = "Run the benchmark in this directory.")
@@ -78,9 +78,9 @@ public final class BenchCommand extends RecordsCommand {
             throw new IOException("only " + Sizes.format(store.getUsableSpace()) + " are free in " + parent
                     + "; bench needs " + Sizes.format(2 * Bench.BYTES_MAX));
         }
-        List<Bench.Measurement> measures = measure(parent);
+        List<Bench.Measurement> measurements = measure(parent);
         try (Rows rows = Rows.of(format, session(), COLUMNS)) {
-            for (Bench.Measurement each : measures) {
+            for (Bench.Measurement each : measurements) {
                 rows.add(
                         each.name(),
                         each.operations(),
@@ -90,12 +90,15 @@ public final class BenchCommand extends RecordsCommand {
             }
         }
         if (format == OutputFormat.TABLE) {
-            verdict(measures, store);
+            verdict(measurements, store);
         }
         return ExitCode.DONE;
     }
 
-    /** A directory on the file system of the data directory: its parent, unless that is on another file system. */
+    /**
+     * Returns a directory for the benchmark on the data directory's file system. That is the parent if it is writable
+     * and on the same file system, and otherwise the data directory or its nearest existing ancestor.
+     */
     private static Path beside(Path data) throws IOException {
         Path existing = data.toAbsolutePath().normalize();
         while (!Files.isDirectory(existing) && existing.getParent() != null) {
@@ -112,8 +115,8 @@ public final class BenchCommand extends RecordsCommand {
 
     private List<Bench.Measurement> measure(Path parent) throws IOException {
         CountDownLatch removed = new CountDownLatch(1);
-        // Ctrl-C ends the process, but the files must be removed first.
-        Thread ending = new Thread(() -> {
+        // On Ctrl-C, this shutdown hook cancels the benchmark and delays the exit until its files are deleted.
+        Thread shutdownHook = new Thread(() -> {
             session().cancellation().request();
             try {
                 removed.await(10, TimeUnit.SECONDS);
@@ -121,14 +124,14 @@ public final class BenchCommand extends RecordsCommand {
                 Thread.currentThread().interrupt();
             }
         });
-        Runtime.getRuntime().addShutdownHook(ending);
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
         try {
             return measureBeneath(parent);
         } finally {
             removed.countDown();
             try {
-                Runtime.getRuntime().removeShutdownHook(ending);
-            } catch (IllegalStateException endingAlready) {
+                Runtime.getRuntime().removeShutdownHook(shutdownHook);
+            } catch (IllegalStateException shuttingDown) {
                 session().cancellation().check();
             }
         }
@@ -170,15 +173,15 @@ public final class BenchCommand extends RecordsCommand {
         });
     }
 
-    private void verdict(List<Bench.Measurement> measures, FileStore store) throws IOException {
-        long sync = named(measures, "append 256 B and sync").latencies().quantile(0.5);
+    private void verdict(List<Bench.Measurement> measurements, FileStore store) throws IOException {
+        long sync = named(measurements, "append 256 B and sync").latencies().quantile(0.5);
         out().line("");
         out().line("A sync takes %s: about %s durable commits a second from one client, %s from eight."
                 .formatted(
                         DurationText.nanos(sync),
-                        rounded(named(measures, "put, synced").perSecond()),
-                        rounded(named(measures, "put, synced, 8 clients").perSecond())));
-        double hashed = named(measures, "SHA-256 of 64 KB").perSecond() * (64 << 10);
+                        rounded(named(measurements, "put, synced").perSecond()),
+                        rounded(named(measurements, "put, synced, 8 clients").perSecond())));
+        double hashed = named(measurements, "SHA-256 of 64 KB").perSecond() * (64 << 10);
         out().line("SHA-256 hashes %s a second: verifying a gigabyte takes at least %s."
                 .formatted(
                         Sizes.format((long) hashed / (1 << 20) * (1 << 20)),
@@ -191,14 +194,14 @@ public final class BenchCommand extends RecordsCommand {
         }
     }
 
-    private static Bench.Measurement named(List<Bench.Measurement> measures, String name) {
-        return measures.stream()
+    private static Bench.Measurement named(List<Bench.Measurement> measurements, String name) {
+        return measurements.stream()
                 .filter(each -> each.name().equals(name))
                 .findFirst()
                 .orElseThrow(() -> new AssertionError(name));
     }
 
-    /** Rounds to two digits, because the measurements are not more precise. */
+    /** Formats a number with two significant digits, because the measurements are no more precise than that. */
     private static String rounded(double number) {
         double unit = Math.pow(10, Math.max(0, Math.floor(Math.log10(Math.max(1, number))) - 1));
         return CountFormat.format((long) (Math.round(number / unit) * unit));

@@ -3,14 +3,14 @@ package io.blockdb.cli.doctor;
 import io.blockdb.db.Clocks;
 import java.util.List;
 
-/** Compares the clock with the newest block of a database. */
+/** The {@code doctor} check that compares the system clock with the timestamp of the database's newest block. */
 final class ClockFindings {
     private static final String SECTION = "database";
     private static final String NAME = "clock";
 
     private ClockFindings() {}
 
-    /** Returns the findings for a database that has a block. */
+    /** Returns the finding about the clock. The database must have at least one block. */
     static List<Finding> of(Clocks clocks) {
         String problem = clocks.problem();
         if (problem != null) {
@@ -27,7 +27,7 @@ final class ClockFindings {
         return List.of(Finding.ok(SECTION, NAME, clocks.difference()));
     }
 
-    /** Whether a recovery note is about the clock, which these findings already cover. */
+    /** Returns whether a recovery note is about the clock, and would therefore duplicate this class's finding. */
     static boolean covers(String note) {
         return note.startsWith("The clock ");
     }

@@ -19,7 +19,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Findings about the database itself. It is opened read-only; in a session it is the session's. */
+/**
+ * The {@code doctor} checks that open the database: its ledger, index, checkpoints and recovery. They open it
+ * read-only, or use the database of the interactive session.
+ */
 final class DatabaseFindings {
     private static final String SECTION = "database";
 
@@ -27,7 +30,7 @@ final class DatabaseFindings {
 
     private DatabaseFindings() {}
 
-    /** Returns the findings. A database that cannot be opened is also a finding. */
+    /** Runs the checks and returns their findings. A failure to open the database is returned as a finding. */
     static List<Finding> all(DatabaseProvider source) {
         DatabaseFindings database = new DatabaseFindings();
         try {
@@ -45,14 +48,14 @@ final class DatabaseFindings {
                     .ifPresent(cut -> database.add(
                             "shards",
                             "all reachable, at cross-shard snapshot " + cut + "; see 'cluster status' for details"));
-            database.opened(statistics);
-            // A server says it in its health.
-            String filling = source.directory() == null
+            database.checkOpenDatabase(statistics);
+            // Check disk growth only for a directory. A server includes this warning in its health report.
+            String diskWarning = source.directory() == null
                     ? null
                     : statistics.stats().disk().warning();
-            if (filling != null) {
+            if (diskWarning != null) {
                 database.findings.add(
-                        Finding.warning(SECTION, "growth", filling, "free disk space; see docs/operate/growth.md"));
+                        Finding.warning(SECTION, "growth", diskWarning, "free disk space; see docs/operate/growth.md"));
             }
         } catch (NoDatabaseException e) {
             database.findings.add(Finding.warning(
@@ -70,7 +73,7 @@ final class DatabaseFindings {
             database.findings.add(Finding.problem(
                     SECTION, "format", ErrorReport.text(e), "use the version that wrote it, or a newer one"));
         } catch (CorruptionException e) {
-            database.damaged(ErrorReport.text(e));
+            database.addCorruption(ErrorReport.text(e));
         } catch (IOException e) {
             String advice = source.directory() == null
                     ? "check the server's log"
@@ -84,7 +87,7 @@ final class DatabaseFindings {
         return db.spansShards() ? Optional.of(db.now().cut().toString()) : Optional.empty();
     }
 
-    private void signed(DatabaseStatistics statistics) {
+    private void checkSigning(DatabaseStatistics statistics) {
         Stats stats = statistics.stats();
         if (stats.signedBlocks() > stats.blocks()) {
             findings.add(Finding.problem(
@@ -108,7 +111,7 @@ final class DatabaseFindings {
         findings.add(Finding.ok(SECTION, name, text));
     }
 
-    private void damaged(String text) {
+    private void addCorruption(String text) {
         String advice = MountQuestion.isIn(text)
                 ? "mount the volume that holds ledger/; restore from a backup only if there is no such"
                         + " volume or it is lost"
@@ -116,12 +119,12 @@ final class DatabaseFindings {
         findings.add(Finding.problem(SECTION, "ledger", text, advice));
     }
 
-    private void opened(DatabaseStatistics statistics) {
+    private void checkOpenDatabase(DatabaseStatistics statistics) {
         Stats stats = statistics.stats();
         for (String note : stats.recoveryNotes()) {
             if (MountQuestion.isIn(note)) {
-                damaged(note);
-                return; // All other findings would describe a ledger without blocks.
+                addCorruption(note);
+                return; // The other findings would describe an empty ledger.
             }
         }
         add("ledger id", stats.ledgerId());
@@ -129,7 +132,7 @@ final class DatabaseFindings {
                 "ledger",
                 "height " + (stats.blocks() - 1) + ", " + CountFormat.format(stats.entries(), "entry") + ", "
                         + CountFormat.format(stats.ledgerSegments(), "segment"));
-        signed(statistics);
+        checkSigning(statistics);
         add("tables", StatsText.tables(stats));
         long behind = stats.memtableEntries();
         add(
@@ -144,7 +147,7 @@ final class DatabaseFindings {
                 continue;
             }
             if (note.startsWith("The ledger is damaged")) {
-                damaged(note);
+                addCorruption(note);
                 continue;
             }
             findings.add(Finding.warning(

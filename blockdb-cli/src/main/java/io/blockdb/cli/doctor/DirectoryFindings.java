@@ -16,10 +16,13 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Findings about the data directory without opening the database: its disk, its permissions, its files. */
+/**
+ * The {@code doctor} checks of the data directory that do not open the database: free space, file system, permissions,
+ * sizes and quarantined files.
+ */
 final class DirectoryFindings {
     private static final String SECTION = "directory";
-    private static final long SPACE_WANTED = 1L << 30;
+    private static final long FREE_BYTES_MIN = 1L << 30;
     private static final Set<String> IN_MEMORY = Set.of("tmpfs", "ramfs");
     private static final Set<String> REMOTE = Set.of("nfs", "nfs4", "cifs", "smb3", "9p", "fuse.sshfs");
 
@@ -30,10 +33,10 @@ final class DirectoryFindings {
         this.directory = directory;
     }
 
-    /** Returns the findings. */
+    /** Runs the checks on a data directory, which need not exist, and returns their findings. */
     static List<Finding> all(Path directory) {
         DirectoryFindings of = new DirectoryFindings(directory);
-        of.place();
+        of.checkLocation();
         of.quarantine();
         return of.findings;
     }
@@ -42,7 +45,7 @@ final class DirectoryFindings {
         findings.add(Finding.ok(SECTION, name, text));
     }
 
-    private void place() {
+    private void checkLocation() {
         Path existing = directory.toAbsolutePath().normalize();
         add("data directory", existing.toString());
         while (!Files.exists(existing) && existing.getParent() != null) {
@@ -111,13 +114,13 @@ final class DirectoryFindings {
         findings.add(space(name, store.getUsableSpace(), store.getTotalSpace()));
     }
 
-    /** Judges the free space of a volume. The sizes are in bytes. */
+    /** Returns the finding about a volume's free space, which is a warning below 1 GiB. The sizes are in bytes. */
     static Finding space(String name, long usable, long total) {
         String text = Sizes.format(usable) + " free of " + Sizes.format(total);
-        if (usable >= SPACE_WANTED) {
+        if (usable >= FREE_BYTES_MIN) {
             return Finding.ok(SECTION, name, text);
         }
-        String advice = total <= SPACE_WANTED ? "use a larger volume" : "free some space";
+        String advice = total <= FREE_BYTES_MIN ? "use a larger volume" : "free some space";
         return Finding.warning(SECTION, name, text, advice + ": writes are rejected before the disk is full");
     }
 
@@ -143,7 +146,10 @@ final class DirectoryFindings {
         }
     }
 
-    /** The options of the mount that a path is on: the one with the longest mount point that the path begins with. */
+    /**
+     * Returns the mount options of the file system that contains a path, or null if they are unavailable. Uses the
+     * longest mount point in /proc/self/mountinfo that is a prefix of the path.
+     */
     private static @Nullable String mountOptions(Path path) {
         String best = null;
         int longest = -1;
@@ -160,38 +166,38 @@ final class DirectoryFindings {
             }
             return best;
         } catch (IOException e) {
-            return null; // the system does not say
+            return null; // not available on this system
         }
     }
 
     /**
-     * The quarantine holds files that recovery cut off the ledger's end, and a directory for each repair with the files
-     * that it replaced.
+     * Reports the contents of {@code quarantine/}: a file for each torn write that recovery truncated from the ledger,
+     * and a directory for each repair with the files that it replaced.
      */
     private void quarantine() {
         Path quarantine = directory.resolve("quarantine");
         if (!Files.isDirectory(quarantine)) {
             return;
         }
-        long cut = 0;
+        long truncated = 0;
         long repairs = 0;
         try (DirectoryStream<Path> children = Files.newDirectoryStream(quarantine)) {
             for (Path child : children) {
                 if (Files.isDirectory(child)) {
                     repairs++;
                 } else {
-                    cut++;
+                    truncated++;
                 }
             }
         } catch (IOException | DirectoryIteratorException e) {
             findings.add(Finding.warning(SECTION, "quarantine", ErrorReport.text(e), "change its permissions"));
             return;
         }
-        if (cut > 0) {
+        if (truncated > 0) {
             findings.add(Finding.warning(
                     SECTION,
                     "quarantine",
-                    CountFormat.format(cut, "file")
+                    CountFormat.format(truncated, "file")
                             + " truncated from the end of the ledger by crash recovery (torn writes)",
                     "this is expected after a power failure; otherwise keep the files and investigate why"
                             + " the process stopped"));
@@ -201,7 +207,7 @@ final class DirectoryFindings {
                     "quarantine",
                     "files that " + CountFormat.format(repairs, "repair")
                             + " replaced, with a REPORT.json that gives the reason; they can be deleted");
-        } else if (cut == 0) {
+        } else if (truncated == 0) {
             add("quarantine", "empty");
         }
     }

@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The sizes of a database's files, read without opening or locking the database.
  *
- * @param ledger bytes of the files of the ledger
- * @param index bytes of the files of the index
- * @param newest when a file changed last, in milliseconds since the Unix epoch
+ * @param ledger the total size of the ledger's files in bytes
+ * @param index the total size of the index files in bytes
+ * @param newest the latest modification time of these files, in milliseconds since the Unix epoch
  */
 public record DirectorySizes(long ledger, long index, long newest) {
-    /** The sizes of the database in a directory; zeros if there is none. */
+    /** Returns the sizes of the database in a directory, or zeros if there is no database. */
     public static DirectorySizes of(Path directory) throws IOException {
         long[] sizes = new long[2];
         long newest = 0;
@@ -33,7 +33,10 @@ public record DirectorySizes(long ledger, long index, long newest) {
         return new DirectorySizes(sizes[0], sizes[1], newest);
     }
 
-    /** The files directly in a directory. A file that is deleted in the meantime does not count. */
+    /**
+     * Returns the attributes of the regular files in a directory, without recursing. Files that are deleted
+     * concurrently are skipped.
+     */
     private static List<BasicFileAttributes> files(Path directory) throws IOException {
         List<Path> paths;
         try (Stream<Path> list = Files.list(directory)) {

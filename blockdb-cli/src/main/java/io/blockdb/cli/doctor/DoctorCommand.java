@@ -16,7 +16,10 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
 
-/** {@code doctor}: collects what somebody needs to know to help with a problem. */
+/**
+ * The {@code doctor} command, which checks the machine, the database, its background tasks and the settings, and prints
+ * each finding with advice.
+ */
 @Command(
         name = "doctor",
         description = "Diagnose problems with the system, database, background tasks and configuration.",
@@ -54,14 +57,14 @@ public final class DoctorCommand extends BaseCommand {
         OutputFormat format = format();
         List<Finding> findings = new ArrayList<>(MachineFindings.all(session().streams()));
         try {
-            boolean answers = true;
+            boolean reachable = true;
             if (root().remote()) {
-                answers = ServerFindings.addTo(findings, RemoteDatabaseProvider.required(root(), "doctor"));
+                reachable = ServerFindings.addTo(findings, RemoteDatabaseProvider.required(root(), "doctor"));
             } else {
                 findings.addAll(DirectoryFindings.all(root().directory()));
                 findings.addAll(BackupFindings.of(root().directory()));
             }
-            if (answers) {
+            if (reachable) {
                 findings.addAll(DatabaseFindings.all(database()));
                 findings.addAll(
                         root().remote()
@@ -71,7 +74,7 @@ public final class DoctorCommand extends BaseCommand {
             if (!root().remote()) {
                 findings.addAll(SignerFindings.all(root().options(), database()));
                 findings.addAll(DutyFindings.of(database()));
-            } else if (answers) {
+            } else if (reachable) {
                 findings.addAll(ProductionFindings.of(RemoteDatabaseProvider.required(root(), "doctor")));
             }
         } catch (UsageException e) {

@@ -11,14 +11,19 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Findings about the background work: one for each duty. */
+/**
+ * The {@code doctor} findings about background tasks, one for each task. Health reports call a background task a duty.
+ */
 final class DutyFindings {
     static final String SECTION = "duties";
     private static final String ADVICE = "see docs/reference/metrics.md#background-tasks";
 
     private DutyFindings() {}
 
-    /** Those of a directory. None if the database cannot be read, which is a finding of its own. */
+    /**
+     * Returns the findings for the background tasks of a local directory. Returns none if the database cannot be read,
+     * which {@link DatabaseFindings} reports.
+     */
     static List<Finding> of(DatabaseProvider directory) {
         try {
             List<Finding> findings = new ArrayList<>();
@@ -35,7 +40,10 @@ final class DutyFindings {
         }
     }
 
-    /** Those of a server. With authentication its health lacks the errors, so a problem takes a second request. */
+    /**
+     * Returns the findings for a server's background tasks. With authentication enabled, the health report omits error
+     * messages, so a failing task needs a second request.
+     */
     static List<Finding> of(RemoteDatabase server, Health health) {
         List<Health.ReportedDuty> duties = health.duties();
         String advice = ADVICE;
@@ -58,7 +66,10 @@ final class DutyFindings {
         return isVerification(duty) && duty.state().equals("off");
     }
 
-    /** A verification that is off gets no tick here. {@link ProductionFindings} warns of it. */
+    /**
+     * Returns a finding for each task. Disabled background verification is skipped, so that it gets no check mark;
+     * {@link ProductionFindings} warns about it.
+     */
     private static List<Finding> of(List<Health.ReportedDuty> duties, String advice) {
         return duties.stream()
                 .filter(duty -> !isVerificationOff(duty))

@@ -1,22 +1,22 @@
 package io.blockdb.cli.doctor;
 
 /**
- * One result of {@code doctor}.
+ * The result of one check of the {@code doctor} command.
  *
- * @param section what it is about, such as {@code machine}
- * @param name what was looked at
- * @param state how it is
- * @param text what was found
- * @param advice what to do about it; empty if there is nothing to do
+ * @param section the heading under which it is printed, such as {@code machine}
+ * @param name the name of the check
+ * @param state the severity
+ * @param text what the check found
+ * @param advice the recommended action; empty if there is none
  */
 record Finding(String section, String name, State state, String text, String advice) {
-    /** How something is. */
+    /** The severity of a finding. */
     enum State {
-        /** As it should be, or neither good nor bad. */
+        /** The check passed, or the finding is only informational. */
         OK,
-        /** It works, but perhaps not well or not for long. */
+        /** The checked item works, but may perform badly or fail later. */
         WARNING,
-        /** It does not work, or data is in danger. */
+        /** The checked item does not work, or data is at risk. The command exits with code 1. */
         PROBLEM;
 
         @Override

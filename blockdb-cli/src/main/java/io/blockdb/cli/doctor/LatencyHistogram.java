@@ -1,9 +1,9 @@
 package io.blockdb.cli.doctor;
 
 /**
- * A histogram of how long operations took, in constant memory: eight buckets for each doubling of the time.
+ * A log-linear histogram of latencies that uses constant memory. Each power of two is divided into eight buckets.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class LatencyHistogram {
     private static final int PER_DOUBLING = 8;
@@ -11,13 +11,13 @@ public final class LatencyHistogram {
     private final long[] buckets = new long[64 * PER_DOUBLING];
     private long count;
 
-    /** Adds an operation that took {@code nanos} nanoseconds. */
+    /** Records an operation that took {@code nanos} nanoseconds. */
     public void add(long nanos) {
         buckets[bucket(Math.max(1, nanos))]++;
         count++;
     }
 
-    /** Adds the operations of another histogram. */
+    /** Merges another histogram into this one. */
     public void add(LatencyHistogram other) {
         for (int i = 0; i < buckets.length; i++) {
             buckets[i] += other.buckets[i];
@@ -25,17 +25,18 @@ public final class LatencyHistogram {
         count += other.count;
     }
 
-    /** How many operations there were. */
+    /** Returns the number of recorded operations. */
     public long count() {
         return count;
     }
 
     /**
-     * The time that this part of the operations did not exceed, in nanoseconds and accurate to an eighth; 0 if there
-     * were none.
+     * Returns a latency quantile in nanoseconds, accurate to one eighth, or 0 if the histogram is empty.
+     *
+     * @param fraction the quantile as a fraction, such as 0.99
      */
-    public long quantile(double part) {
-        long rank = (long) Math.ceil(part * count);
+    public long quantile(double fraction) {
+        long rank = (long) Math.ceil(fraction * count);
         long seen = 0;
         for (int i = 0; i < buckets.length; i++) {
             seen += buckets[i];
@@ -54,7 +55,7 @@ public final class LatencyHistogram {
 
     private static long middle(int bucket) {
         int doubling = bucket / PER_DOUBLING;
-        double part = (bucket % PER_DOUBLING + 0.5) / PER_DOUBLING;
-        return Math.round((1L << doubling) * (1 + part));
+        double fraction = (bucket % PER_DOUBLING + 0.5) / PER_DOUBLING;
+        return Math.round((1L << doubling) * (1 + fraction));
     }
 }

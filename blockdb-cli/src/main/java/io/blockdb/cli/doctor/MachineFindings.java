@@ -15,16 +15,19 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Findings about the program, the JVM and the machine. What the system does not tell is left out. */
+/**
+ * The {@code doctor} checks of the program, the JVM and the machine. Information that the operating system does not
+ * provide is omitted.
+ */
 final class MachineFindings {
-    private static final long FILES_WANTED = 4096;
+    private static final long OPEN_FILES_MIN = 4096;
     private static final long CGROUP_UNLIMITED = 1L << 60;
 
     private final List<Finding> findings = new ArrayList<>();
 
     private MachineFindings() {}
 
-    /** Returns the findings. */
+    /** Runs the checks and returns their findings. */
     static List<Finding> all(Streams streams) {
         MachineFindings machine = new MachineFindings();
         machine.versions();
@@ -59,7 +62,10 @@ final class MachineFindings {
         }
     }
 
-    /** The class-data archive, which the launcher passes as an option of the JVM if there is one. */
+    /**
+     * Reports whether the JVM uses a class-data sharing (CDS) archive, which the launcher passes as a JVM option if one
+     * exists.
+     */
     private void archive(Streams streams) {
         for (String option : ManagementFactory.getRuntimeMXBean().getInputArguments()) {
             if (option.startsWith("-XX:SharedArchiveFile=") || option.startsWith("-XX:AOTCache=")) {
@@ -68,7 +74,7 @@ final class MachineFindings {
             }
         }
         if (Windows.IS_HOST) {
-            return; // Its launcher uses none.
+            return; // The Windows launcher uses no archive.
         }
         String setting = streams.variable("BLOCKDB_CDS");
         findings.add(Finding.warning(
@@ -94,7 +100,10 @@ final class MachineFindings {
         }
     }
 
-    /** False also if the system does not say. Linux lists the features as "flags" on x86, and as "Features" on Arm. */
+    /**
+     * Returns true if {@code cpuinfo} lists the processor's features without SHA instructions, and false if it has them
+     * or lists no features. Linux calls the list "flags" on x86, and "Features" on Arm.
+     */
     static boolean lacksShaInstructions(Path cpuinfo) {
         String flags = line(cpuinfo, "flags");
         String features = flags != null ? flags : line(cpuinfo, "Features");
@@ -125,18 +134,21 @@ final class MachineFindings {
             return;
         }
         String soft = limits.strip().split("\\s+")[0];
-        if (soft.matches("[0-9]{1,9}") && Long.parseLong(soft) < FILES_WANTED) {
+        if (soft.matches("[0-9]{1,9}") && Long.parseLong(soft) < OPEN_FILES_MIN) {
             findings.add(Finding.warning(
                     "machine",
                     "open files",
                     "limit " + soft,
-                    "raise it to " + FILES_WANTED + " or more (ulimit -n): SSTables and segments are kept open"));
+                    "raise it to " + OPEN_FILES_MIN + " or more (ulimit -n): SSTables and segments are kept open"));
         } else {
             add("open files", "limit " + soft);
         }
     }
 
-    /** The rest of the first line that begins with {@code begin}, or null if there is none. */
+    /**
+     * Returns the remainder of a file's first line that starts with {@code begin}, or null if there is no such line or
+     * the file is unreadable.
+     */
     private static @Nullable String line(Path file, String begin) {
         try {
             for (String line : Files.readAllLines(file, StandardCharsets.UTF_8)) {
@@ -146,18 +158,18 @@ final class MachineFindings {
             }
             return null;
         } catch (IOException e) {
-            return null; // the system does not say
+            return null; // not available on this system
         }
     }
 
-    /** A limit of the control group of this process (version 2), or null if there is none. */
+    /** Reads the named limit of this process's cgroup (version 2), or returns null if it is unavailable. */
     private static @Nullable String cgroup(String name) {
         String group = line(Path.of("/proc/self/cgroup"), "0::");
         Path root = Path.of("/sys/fs/cgroup");
-        // In a container the path is that of the host, and the group's files are in the root.
-        for (Path place :
+        // Also try the root: in a container, the cgroup path is the host's, but the files are mounted at the root.
+        for (Path directory :
                 List.of(root.resolve("." + (group == null ? "" : group)).normalize(), root)) {
-            String limit = line(place.resolve(name), "");
+            String limit = line(directory.resolve(name), "");
             if (limit != null) {
                 return limit;
             }
@@ -165,7 +177,7 @@ final class MachineFindings {
         return null;
     }
 
-    /** The first line that a system program prints; empty if it cannot be run. */
+    /** Runs a program and returns the first line of its output, or an empty string if it cannot be run. */
     private static String output(String... command) {
         try {
             Process process = new ProcessBuilder(command)

@@ -13,7 +13,10 @@ import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;
 
-/** {@code pack}: does at once what a server does in the background. Other commands end too soon for that. */
+/**
+ * The {@code pack} command, which compresses all sealed ledger segments now. A server does this in the background, but
+ * other commands exit too soon for that.
+ */
 @Command(
         name = "pack",
         description = "Compress full ledger segments to save disk space.",
@@ -39,7 +42,7 @@ public final class PackCommand extends BaseCommand {
                 .withCheckpointIntervalMillis(0)
                 .withCheckpointAtClose(false);
         ShardDirectories shards = new ShardDirectories(root().directory(), options);
-        // Its lock keeps a server out of all shards.
+        // Keep shard 0 open throughout, because its lock prevents a server from opening any shard.
         try (BlockDb first = BlockDb.open(shards.directory(0), options)) {
             List<Integer> held = shards.held();
             pack(first, held.size() == 1 ? "The ledger" : "Shard 0");

@@ -12,8 +12,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Advises packing where it is off: to a member at once, and otherwise once a segment is full. A failure to ask is a
- * finding elsewhere.
+ * The {@code doctor} check that recommends ledger compression (packing) if it is off: always for a cluster member, and
+ * otherwise once a segment is full. A failed request yields no finding, because other checks report it.
  */
 final class PackingFindings {
     private PackingFindings() {}

@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a server lacks for production. A lack is only a warning, because a server for development may do without.
- * Whether a backup or an anchor works is a finding of its duty.
+ * The {@code doctor} checks of a server's production readiness, such as TLS, authentication, backup and anchors. A
+ * missing feature is only a warning, because a development server may not need it. {@link DutyFindings} reports whether
+ * a configured backup or anchor works.
  */
 final class ProductionFindings {
     private static final String SECTION = "production";
@@ -41,7 +42,10 @@ final class ProductionFindings {
         return all.findings;
     }
 
-    /** A check that gets no answer says so, and does not keep the others from running. */
+    /**
+     * Runs one check and adds its finding. A failed request becomes a "not checked" warning, so that the other checks
+     * still run.
+     */
     private void add(String name, Check check) {
         try {
             findings.add(check.run(name));
@@ -102,7 +106,7 @@ final class ProductionFindings {
 
     private Finding durability(String name) throws IOException {
         long millis = report("/stats").object("config").number("wal_sync_interval");
-        // In a cluster, the Raft log makes a write durable.
+        // In a cluster the sync interval is irrelevant, because the Raft log makes writes durable.
         return millis == 0 || memberCount() > 1
                 ? Finding.ok(SECTION, name, "writes are synced to disk before they are acknowledged")
                 : Finding.warning(
@@ -141,7 +145,10 @@ final class ProductionFindings {
         return report("/cluster/health").number("members");
     }
 
-    /** Until its database is open, a server may not report its backup and its anchors. */
+    /**
+     * Fetches the server's health report. Throws while the server is starting, because the report may then omit the
+     * backup and the anchors.
+     */
     private ResponseFields healthOfOpenDatabase() throws IOException {
         ResponseFields health = report("/health");
         if (health.text("state").equals("starting")) {

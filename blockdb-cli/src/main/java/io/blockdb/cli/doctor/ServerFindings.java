@@ -7,13 +7,16 @@ import io.blockdb.client.wire.CallException;
 import java.io.IOException;
 import java.util.List;
 
-/** Findings about a server: whether it answers, and whether it is healthy. */
+/** The {@code doctor} checks of whether a server is reachable and healthy. */
 final class ServerFindings {
     private static final String SECTION = "server";
 
     private ServerFindings() {}
 
-    /** Adds the findings. A server that does not answer is also a finding. Returns whether it answers. */
+    /**
+     * Requests a server's health report, and adds the resulting findings. Returns false, after adding a problem, if the
+     * request fails.
+     */
     static boolean addTo(List<Finding> findings, RemoteDatabase server) {
         Health health;
         try {
@@ -39,10 +42,13 @@ final class ServerFindings {
         return true;
     }
 
-    /** If something has answered at the address, the failure's own text says what to do. */
+    /**
+     * Returns the advice for a failed health request. It is empty if something responded at the address, because the
+     * error message then says what to do.
+     */
     private static String advice(IOException failure) {
-        boolean answered = failure instanceof CallException call
+        boolean responded = failure instanceof CallException call
                 && (call.problem() != null || call.kind() == CallException.Kind.UNUSABLE);
-        return answered ? "" : "check that the server is running, and read its log";
+        return responded ? "" : "check that the server is running, and read its log";
     }
 }

@@ -10,23 +10,30 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** All settings with the origin of their values, and variables that are not settings. */
+/**
+ * The {@code doctor} findings that list each setting with the origin of its value, and warn about unknown
+ * {@code BLOCKDB_} environment variables.
+ */
 final class SettingFindings {
     private static final String SECTION = "setting";
     private static final String PREFIX = "BLOCKDB_";
 
-    /** Variables that launchers read. */
-    private static final List<String> OF_LAUNCHERS = List.of("BLOCKDB_CDS", "BLOCKDB_JAVA_HOME", "BLOCKDB_JAVA_OPTS");
+    /** The environment variables that the launcher scripts read, rather than this program. */
+    private static final List<String> LAUNCHER_VARIABLES =
+            List.of("BLOCKDB_CDS", "BLOCKDB_JAVA_HOME", "BLOCKDB_JAVA_OPTS");
 
-    /** Words in the names of variables that may hold a secret. Such a variable is reported as set, but never shown. */
+    /**
+     * Substrings that mark an environment variable's name as secret. Such a variable is reported as set, but its value
+     * is never shown.
+     */
     private static final Set<String> SECRET = Set.of("TOKEN", "PASSWORD", "SECRET");
 
     private SettingFindings() {}
 
-    /** Returns the findings. */
+    /** Returns the findings for all settings and {@code BLOCKDB_} environment variables. */
     static List<Finding> all(RootCommand root, Streams streams) {
         List<Finding> findings = new ArrayList<>();
-        List<String> known = new ArrayList<>(OF_LAUNCHERS);
+        List<String> known = new ArrayList<>(LAUNCHER_VARIABLES);
         for (EffectiveSetting setting : root.list()) {
             setting.variables().stream().filter(name -> name.startsWith(PREFIX)).forEach(known::add);
             String value = setting.value().isEmpty() ? "not set" : setting.value();
@@ -34,7 +41,7 @@ final class SettingFindings {
         }
         for (Map.Entry<String, String> each : new TreeMap<>(streams.environment()).entrySet()) {
             String name = each.getKey();
-            if (OF_LAUNCHERS.contains(name)) {
+            if (LAUNCHER_VARIABLES.contains(name)) {
                 findings.add(Finding.ok(SECTION, name, shown(name, each.getValue()) + " (environment)"));
             } else if (name.startsWith(PREFIX) && !known.contains(name)) {
                 List<String> names = known.stream()

@@ -10,13 +10,16 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Findings about the signers that the user has configured. Each signs a test text, which is no checkpoint. */
+/**
+ * The {@code doctor} checks of the external signers in the settings {@code signer} and {@code previous_signer}. Each
+ * must sign a test message, which is not a checkpoint.
+ */
 final class SignerFindings {
     private static final String SECTION = "database";
 
     private SignerFindings() {}
 
-    /** Returns the findings; none without a signer. */
+    /** Tests the configured signers and returns a finding for each; none if no signer is configured. */
     static List<Finding> all(Options options, DatabaseProvider source) {
         List<Finding> findings = new ArrayList<>();
         if (options.signer() != null) {
@@ -55,7 +58,10 @@ final class SignerFindings {
                 : Finding.warning(SECTION, name, signer + " works, but has no active key of this ledger", whenUnused);
     }
 
-    /** Empty if the database cannot be read, which is a finding of its own. */
+    /**
+     * Returns the ledger's keys, or an empty list if the database cannot be read, which {@link DatabaseFindings}
+     * reports.
+     */
     private static List<LedgerKey> keys(DatabaseProvider source) {
         try {
             return source.reading(db -> db.proofs().keys());

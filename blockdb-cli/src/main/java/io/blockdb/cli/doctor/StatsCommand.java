@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code stats}: prints settings, sizes and counts of the database. */
+/** The {@code stats} command, which prints the database's settings, sizes and counters. */
 @Command(
         name = "stats",
         description = "Print database settings and statistics.",
@@ -53,7 +53,7 @@ public final class StatsCommand extends RecordsCommand {
     @Option(names = "--count", paramLabel = "N", description = "With --watch: stop after N samples.")
     private @Nullable Long count;
 
-    /** Prints text in a pipe as well, because existing scripts read it. */
+    /** Defaults to text even when the output is a pipe, because existing scripts parse that text. */
     @Override
     protected OutputFormat usualFormat() {
         return OutputFormat.TABLE;
@@ -101,7 +101,10 @@ public final class StatsCommand extends RecordsCommand {
         return ExitCode.DONE;
     }
 
-    /** Looks where a server would, and beside the data directory, where {@code init} puts the file. */
+    /**
+     * Returns whether a server configuration file seems to exist. Looks where a server would, and beside the data
+     * directory, where {@code init} creates the file.
+     */
     private boolean hasServerConfiguration() {
         Path file = Path.of("blockdb.toml");
         return !session().streams().variable("BLOCKDB_CONFIG").isEmpty()

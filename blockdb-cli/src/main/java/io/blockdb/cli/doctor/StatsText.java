@@ -15,11 +15,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The statistics of a database as lines of text. */
+/** Formats database statistics as text, for the {@code stats} and {@code doctor} commands. */
 final class StatsText {
     private StatsText() {}
 
-    /** The first lines keep their original format, which existing scripts read. The lines after them are aligned. */
+    /**
+     * Returns the text output of {@code stats}. The first six lines have a fixed format, which existing scripts parse.
+     * The remaining lines are aligned.
+     */
     static List<String> lines(DatabaseStatistics statistics) {
         Stats s = statistics.stats();
         Options o = s.options();
@@ -87,7 +90,7 @@ final class StatsText {
         return lines;
     }
 
-    /** The statistics do not count implicitly created tables. */
+    /** Describes the number of tables, with a reminder that it excludes implicitly created ones. */
     static String tables(Stats stats) {
         return CountFormat.format(stats.tables()) + " created explicitly; 'table list' also shows implicit tables";
     }
@@ -126,7 +129,7 @@ final class StatsText {
                         shard.ledgerId());
     }
 
-    /** What the disk space is used for. */
+    /** Describes the disk usage of the ledger, the index, the Merkle tree and the quarantine. */
     private static String disk(DiskUse disk) {
         StringBuilder text = new StringBuilder(Sizes.format(disk.total())).append(": ledger ");
         text.append(Sizes.format(disk.ledger()));
@@ -141,20 +144,21 @@ final class StatsText {
         return text.toString();
     }
 
-    /** How much can still be written, and how long that will last. */
+    /** Describes how much can still be written and, if the growth rate is known, how long that space will last. */
     private static String freeSpace(DiskUse disk) {
-        // The free bytes are left out: they may be the sum of two volumes, of which only one is full.
-        String room =
+        // Show writable rather than free bytes. The free bytes may be the sum of two volumes, of which only one is
+        // full.
+        String writable =
                 disk.writable() == 0 ? "NONE: writes are refused" : Sizes.format(disk.writable()) + " can be written";
         if (disk.growthSince() == 0) {
-            return room;
+            return writable;
         }
         String rate = "; since " + TableRows.time(disk.growthSince()) + " it grew by "
                 + Sizes.format(disk.growthPerDay()) + " a day";
-        return room + rate + (disk.secondsLeft() < 0 ? "" : ", so the space lasts " + span(disk.secondsLeft()));
+        return writable + rate + (disk.secondsLeft() < 0 ? "" : ", so the space lasts " + span(disk.secondsLeft()));
     }
 
-    /** A span of time in a suitable unit, rounded down. */
+    /** Formats a duration in minutes, hours, days or years, rounded down. */
     private static String span(long seconds) {
         long hours = seconds / 3600;
         long days = hours / 24;
@@ -164,7 +168,7 @@ final class StatsText {
         return days > 2 ? days + " days" : hours > 2 ? hours + " hours" : CountFormat.format(seconds / 60) + " minutes";
     }
 
-    /** The result of verifying in the background. */
+    /** Describes the result of background verification (scrubbing). */
     static String scrub(Scrub scrub) {
         String last =
                 CountFormat.format(scrub.rounds(), "round") + ", the last ended " + TableRows.time(scrub.finishedAt());
@@ -179,7 +183,10 @@ final class StatsText {
                                 + Text.printable(scrub.failures().get(0).toString()));
     }
 
-    /** How many SSTables each level has, up to the last level that has any. */
+    /**
+     * Describes the number of SSTables in each level, up to the last non-empty one. Returns an empty string if only
+     * level 0 is in use.
+     */
     private static String levels(Stats s) {
         List<Integer> perLevel = s.sstablesPerLevel();
         int used = perLevel.size();

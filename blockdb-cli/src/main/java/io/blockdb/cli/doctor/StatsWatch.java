@@ -20,8 +20,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows the statistics repeatedly, with their change per second. The database stays open for reading meanwhile, and
- * others can write to it.
+ * Implements {@code stats --watch}: prints the statistics periodically, with rates per second. The database stays open
+ * read-only, so other processes can write to it.
  */
 final class StatsWatch {
     private static final List<Column> COLUMNS = List.of(
@@ -38,7 +38,12 @@ final class StatsWatch {
             Column.number("compactions", "COMPACTIONS"),
             Column.text("in_use_by", "IN USE BY"));
 
-    /** The statistics at one moment. */
+    /**
+     * One sample of the statistics.
+     *
+     * @param nanos the value of {@link System#nanoTime} at the sample, for computing rates
+     * @param micros the wall-clock time in microseconds since the Unix epoch
+     */
     private record Sample(long nanos, long micros, DatabaseStatistics figures) {
         Stats stats() {
             return figures.stats();
@@ -50,9 +55,13 @@ final class StatsWatch {
     private final OutputFormat format;
     private final boolean repaint;
     private @Nullable Sample last;
-    private int painted;
+    private int paintedLines;
 
-    /** @param repaint whether to redraw the text in place, instead of printing a line each time */
+    /**
+     * Creates a display, which {@link #run(double, long)} starts.
+     *
+     * @param repaint whether to redraw the text in place, instead of printing a line for each sample
+     */
     StatsWatch(CliSession session, DatabaseProvider source, OutputFormat format, boolean repaint) {
         this.session = session;
         this.source = source;
@@ -61,10 +70,10 @@ final class StatsWatch {
     }
 
     /**
-     * Shows the statistics until the command is cancelled.
+     * Prints samples until the command is cancelled or {@code count} is reached.
      *
-     * @param seconds between two updates
-     * @param count how many times, or 0 for no limit
+     * @param seconds the interval between samples
+     * @param count the number of samples, or 0 for no limit
      */
     void run(double seconds, long count) throws IOException {
         source.reading(db -> {
@@ -164,9 +173,9 @@ final class StatsWatch {
         lines.add("  Per second: " + (rates.isEmpty() ? "-" : String.join(", ", rates)));
         String every = String.format(Locale.ROOT, seconds == Math.rint(seconds) ? "%.0f" : "%.1f", seconds);
         lines.add(session.style().strong("every " + every + " s, Ctrl-C ends"));
-        StringBuilder screen = new StringBuilder(painted == 0 ? "" : "\u001b[" + painted + "A\u001b[J");
+        StringBuilder screen = new StringBuilder(paintedLines == 0 ? "" : "\u001b[" + paintedLines + "A\u001b[J");
         int width = TerminalWidth.of(session.streams());
-        painted = lines.size() - 1;
+        paintedLines = lines.size() - 1;
         for (String line : lines.subList(1, lines.size())) {
             screen.append(line.startsWith("\u001b") ? line : TerminalWidth.cut(line, width))
                     .append('\n');

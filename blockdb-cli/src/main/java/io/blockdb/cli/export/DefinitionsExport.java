@@ -39,9 +39,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code export --definitions}: writes checkpoints, definitions and records, in the sections that the import reads.
+ * Implements {@code export --definitions}: writes the checkpoints, the definitions and the records, in the sections
+ * that {@code import --definitions} reads.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class DefinitionsExport {
     private static final int WRITERS_SHOWN = 5;
@@ -52,7 +53,10 @@ final class DefinitionsExport {
     private final boolean withRecords;
     private final List<Checkpoint> checkpoints = new ArrayList<>();
 
-    /** Signs a directory now, because it is open only for reading during the export. */
+    /**
+     * Prepares the export. For a local directory, signs the checkpoint now, because the directory is open read-only
+     * during the export.
+     */
     DefinitionsExport(DatabaseProvider source, ErrorOutput messages, @Nullable AtOption writersAt, boolean withRecords)
             throws IOException {
         this.source = source;
@@ -64,7 +68,10 @@ final class DefinitionsExport {
         }
     }
 
-    /** Also checks that the user may export the definitions of the whole database. */
+    /**
+     * Returns whether the database is a local directory. Throws unless the user is an admin, or if the directory holds
+     * only one shard of a database.
+     */
     private static boolean isDirectory(Database db) throws IOException {
         Permissions.of(db).requireAdmin();
         if (db instanceof EmbeddedDatabase
@@ -75,12 +82,15 @@ final class DefinitionsExport {
         return db instanceof EmbeddedDatabase;
     }
 
-    /** Writes the file, and returns its definitions. */
+    /**
+     * Writes the export, and returns the definitions in it. Writes nothing if {@code only} names a table that does not
+     * exist.
+     */
     Definitions write(
             Database db, StoreSnapshot snapshot, @Nullable TableName only, Exporter exporter, OutputStream out)
             throws IOException {
         DefinitionsReader reader = new DefinitionsReader(db, snapshot, only);
-        Definitions definitions = reader.read(Permissions.of(db), writersAt == null ? null : writersMoment(db));
+        Definitions definitions = reader.read(Permissions.of(db), writersAt == null ? null : writersSnapshot(db));
         if (only != null && definitions.tables().isEmpty()) {
             return definitions;
         }
@@ -133,7 +143,9 @@ final class DefinitionsExport {
         return definitions;
     }
 
-    /** Writes some records of a table. Returns whether it has left out an erased key. */
+    /**
+     * Exports a table's records that pass a filter, and returns whether any was omitted because its value is erased.
+     */
     private static boolean leavesOutErased(
             Exporter exporter, TableName table, Predicate<Entry> wanted, byte @Nullable [] placeholder)
             throws IOException {
@@ -142,7 +154,10 @@ final class DefinitionsExport {
         return exporter.erased() > before;
     }
 
-    /** Says which promises about erasure the new database cannot keep for these records. */
+    /**
+     * Warns where the new database will behave differently: automatic erasure counts from the import, and erased
+     * write-once keys can be written again.
+     */
     private void warnOfDifferences(Definitions definitions, Set<TableName> withErased) {
         for (Definitions.Table table : definitions.tables()) {
             Duration period = table.retention().eraseAfter();
@@ -160,7 +175,7 @@ final class DefinitionsExport {
         }
     }
 
-    private StoreSnapshot writersMoment(Database db) throws IOException {
+    private StoreSnapshot writersSnapshot(Database db) throws IOException {
         try {
             return AtOption.of(db, writersAt);
         } catch (UsageException e) {
@@ -168,7 +183,7 @@ final class DefinitionsExport {
         }
     }
 
-    /** Gets a checkpoint of each ledger that covers the snapshot. */
+    /** Obtains a checkpoint of each ledger, and throws unless they cover the snapshot. */
     private void sign(StoreSnapshot snapshot) throws IOException {
         List<Long> heights = snapshot.cut().heights();
         if (checkpoints.isEmpty()) {
@@ -191,7 +206,7 @@ final class DefinitionsExport {
         out.write((mark.line() + "\n").getBytes(UTF_8));
     }
 
-    /** Warns if the database is not closed. */
+    /** Warns if any principal can still write to the database, because the export would miss their later writes. */
     void warnOfWriters(DefinitionsReader reader) throws IOException {
         List<String> writers = reader.writers();
         if (!writers.isEmpty()) {

@@ -39,7 +39,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 
-/** {@code export}: writes tables, keys and values in a form that {@code import} reads. */
+/**
+ * The {@code export} command, which writes a snapshot's tables and records in a format that {@code import} reads or,
+ * with {@code --proofs}, the whole ledger.
+ */
 @Command(
         name = "export",
         description = "Export tables and records as JSON lines, CSV or TSV.",
@@ -105,7 +108,7 @@ public final class ExportCommand extends BaseCommand {
             description = "jsonl, csv or tsv; default: inferred from the file extension.")
     private @Nullable DataFormat outputFormat;
 
-    /** The formats that an export can write. */
+    /** The values of {@code --format}, for shell completion. */
     static final class Formats implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {
@@ -303,16 +306,17 @@ public final class ExportCommand extends BaseCommand {
     }
 
     /**
-     * Names the definitions that the file lacks. It says the same whether or not there are some that the user may not
-     * see.
+     * Prints a note that lists the definitions which a plain export omits. The note does not reveal whether definitions
+     * exist that the user may not see.
      */
     private void noteLeftBehind(Database db, StoreSnapshot snapshot, @Nullable TableName only, boolean lacksErased) {
         String lacking;
         try {
-            Permissions rights = Permissions.of(db);
-            lacking =
-                    new DefinitionsReader(db, snapshot, only).read(rights, null).summary();
-            if (!rights.audits()) {
+            Permissions permissions = Permissions.of(db);
+            lacking = new DefinitionsReader(db, snapshot, only)
+                    .read(permissions, null)
+                    .summary();
+            if (!permissions.audits()) {
                 lacking += (lacking.isEmpty() ? "" : ", and ") + "any holds and grants";
             }
             if (lacksErased && only == null && !FollowedTables.all(snapshot).isEmpty()) {
@@ -320,7 +324,8 @@ public final class ExportCommand extends BaseCommand {
                         + "the state that keeps 'follow' from recording erased rows again";
             }
         } catch (IOException | IllegalArgumentException e) {
-            // The export is complete, and must also work without an index, and with an older server.
+            // Fall back to a generic note. The export has already succeeded, and must also work without an index or
+            // with an older server.
             lacking = "any holds, rules, retention, indexes and grants";
         }
         if (!lacking.isEmpty()) {
@@ -328,7 +333,11 @@ public final class ExportCommand extends BaseCommand {
         }
     }
 
-    /** @param carried the definitions in the file; empty if there are none */
+    /**
+     * Prints the summary of a finished export.
+     *
+     * @param carried a description of the definitions in the file; empty if there are none
+     */
     private void report(StoreSnapshot snapshot, Exporter exporter, long tables, String carried) throws IOException {
         if (exporter.erased() > 0) {
             messages()
@@ -357,7 +366,7 @@ public final class ExportCommand extends BaseCommand {
             return true;
         } catch (IndexBehindException e) {
             if (at != null && at.sinceExpired()) {
-                throw e; // A scan of the ledger judges expiry only at the present.
+                throw e; // A ledger scan cannot honour --since-expired.
             }
             messages().note("the index is missing or far behind, so the ledger is read instead");
             return false;

@@ -16,10 +16,10 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * Writes tables and entries in a form that {@code import} reads. If the key or the value is not UTF-8, both are written
- * as base64, and the field {@code encoding} says so.
+ * Writes the rows of an export, with one subclass for each format. If a record's key or value is not valid UTF-8, both
+ * are written in base64, and the field {@code encoding} says so.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public abstract sealed class ExportRowWriter
         permits ExportRowWriter.Lines, ExportRowWriter.Delimited, ExportRowWriter.Spreadsheet {
@@ -28,14 +28,14 @@ public abstract sealed class ExportRowWriter
 
     private final OutputStream out;
 
-    /** The current row. */
+    /** The buffer for the row that is being built. */
     final OutputLineBuffer row = new OutputLineBuffer();
 
     private ExportRowWriter(OutputStream out) {
         this.out = out;
     }
 
-    /** Rows of a format. The caller closes the output. */
+    /** Returns a writer for a format that {@code import} reads. The caller closes the stream. */
     public static ExportRowWriter of(DataFormat format, OutputStream out) {
         return switch (format) {
             case JSONL -> new Lines(out, "");
@@ -45,30 +45,35 @@ public abstract sealed class ExportRowWriter
         };
     }
 
-    /** The records of an export with definitions. Only {@code import --definitions} reads them. */
+    /**
+     * Returns a writer for the records of {@code export --definitions}, which only {@code import --definitions} reads.
+     */
     static ExportRowWriter forDefinitions(OutputStream out) {
         return new Lines(out, "\"type\":\"" + DefinitionsInput.RECORD + "\",");
     }
 
-    /** Rows for spreadsheets. {@code import} does not recognize them as an export. */
+    /**
+     * Returns a writer of CSV that is safe to open in a spreadsheet. {@code import} does not recognise its output as an
+     * export.
+     */
     static ExportRowWriter forSpreadsheet(OutputStream out) {
         return new Spreadsheet(out);
     }
 
-    /** Writes the header. */
+    /** Writes the header row, if the format has one. */
     abstract void begin() throws IOException;
 
-    /** Writes a table that was created. */
+    /** Writes the row that describes an explicitly created table. */
     abstract void table(TableInfo info) throws IOException;
 
-    /** Writes an entry whose key and value are already encoded. */
+    /** Writes a record whose key and value are already in the given encoding, text or base64. */
     abstract void entry(byte[] table, byte[] key, byte[] value, byte[] encoding, long expiresAt) throws IOException;
 
     /**
-     * Writes an entry.
+     * Writes a record, and chooses the encoding of its key and value.
      *
-     * @param table UTF-8 of the table's name
-     * @param expiresAt in microseconds since the Unix epoch, 0 = never
+     * @param table the table's name in UTF-8
+     * @param expiresAt the expiry time in microseconds since the Unix epoch, or 0 for never
      */
     void entry(byte[] table, byte[] key, byte[] value, long expiresAt) throws IOException {
         if (Utf8.isValid(key, 0, key.length) && Utf8.isValid(value, 0, value.length)) {
@@ -79,7 +84,7 @@ public abstract sealed class ExportRowWriter
         }
     }
 
-    /** The name of a table as {@link #entry(byte[], byte[], byte[], long)} takes it. */
+    /** Returns a table's name in UTF-8, as the {@code entry} methods take it. */
     static byte[] utf8(TableName table) {
         return table.toString().getBytes(StandardCharsets.UTF_8);
     }
@@ -110,20 +115,24 @@ public abstract sealed class ExportRowWriter
         row.append((byte) '"');
     }
 
-    /** One JSON object per line. */
+    /** Writes JSON Lines: one object per line. */
     static final class Lines extends ExportRowWriter {
-        /** The line of an entry up to the name of its table. */
-        private final String beginning;
+        /** The constant start of each record's line, up to the opening quote of the table name. */
+        private final String linePrefix;
 
-        /** @param type the first field of each entry with its comma; empty for none */
+        /**
+         * Creates a writer.
+         *
+         * @param type JSON text for each record's first field, including its trailing comma; empty for none
+         */
         private Lines(OutputStream out, String type) {
             super(out);
-            this.beginning = "{" + type + "\"table\":\"";
+            this.linePrefix = "{" + type + "\"table\":\"";
         }
 
         @Override
         void begin() {
-            // Lines of JSON need no header.
+            // JSON Lines has no header.
         }
 
         @Override
@@ -136,7 +145,7 @@ public abstract sealed class ExportRowWriter
 
         @Override
         void entry(byte[] table, byte[] key, byte[] value, byte[] encoding, long expiresAt) throws IOException {
-            string(beginning, table);
+            string(linePrefix, table);
             string(",\"key\":\"", key);
             string(",\"value\":\"", value);
             string(",\"encoding\":\"", encoding);
@@ -153,7 +162,7 @@ public abstract sealed class ExportRowWriter
         }
     }
 
-    /** CSV or TSV with a header. */
+    /** Writes CSV or TSV with a header row. */
     static final class Delimited extends ExportRowWriter {
         private static final byte[] PUT = "put".getBytes(StandardCharsets.US_ASCII);
         private static final byte[] TABLE = "table".getBytes(StandardCharsets.US_ASCII);
@@ -220,7 +229,7 @@ public abstract sealed class ExportRowWriter
         }
     }
 
-    /** CSV for people. */
+    /** Writes the CSV of {@code --for-spreadsheet}, with escaped formulas and readable expiry times. */
     static final class Spreadsheet extends ExportRowWriter {
         private final CsvWriter csv;
 
@@ -236,7 +245,7 @@ public abstract sealed class ExportRowWriter
 
         @Override
         void table(TableInfo info) {
-            // Only an import needs to know how a table was created.
+            // Spreadsheets omit table rows, which only an import needs.
         }
 
         @Override

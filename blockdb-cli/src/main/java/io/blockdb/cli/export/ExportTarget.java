@@ -12,16 +12,16 @@ import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The output of an export: standard output or a file. A file gets its name only when it is complete and on disk. A file
- * whose name ends in {@code .gz} is compressed.
+ * The destination of an export: standard output or a file. A file appears under its name only when it is complete and
+ * on disk, and is compressed with gzip if the name ends in {@code .gz}.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class ExportTarget implements AutoCloseable {
     private static final int BUFFER_SIZE = 256 << 10;
 
     private final OutputStream out;
-    /** Null for standard output. */
+    /** The output file, or null for standard output. */
     private final @Nullable NamedFile file;
 
     private final String option;
@@ -35,17 +35,21 @@ final class ExportTarget implements AutoCloseable {
     }
 
     /**
-     * Opens the output.
+     * Opens the destination.
      *
-     * @param option the option that named the file, for messages
-     * @param file {@code -}: standard output
+     * @param option the option that named the file, for error messages
+     * @param file the path, or {@code -} for standard output
      * @param force whether to replace an existing file
      */
     static ExportTarget open(String option, String file, boolean force, Output standard) throws IOException {
         return open(option, file, force, standard, false);
     }
 
-    /** @param ownerOnly whether only its owner may read the file */
+    /**
+     * Opens the destination, optionally with restricted file permissions.
+     *
+     * @param ownerOnly whether only the file's owner may read it
+     */
     static ExportTarget open(String option, String file, boolean force, Output standard, boolean ownerOnly)
             throws IOException {
         if (file.equals("-")) {
@@ -53,7 +57,7 @@ final class ExportTarget implements AutoCloseable {
         }
         check(option, file, force);
         NamedFile named = new NamedFile(new AtomicOutputFile(Path.of(file), ownerOnly).removedOnExit(), file);
-        return new ExportTarget(packed(named, file.endsWith(".gz")), named, option, force);
+        return new ExportTarget(wrap(named, file.endsWith(".gz")), named, option, force);
     }
 
     /**
@@ -74,7 +78,7 @@ final class ExportTarget implements AutoCloseable {
         }
     }
 
-    private static OutputStream packed(OutputStream file, boolean compressed) throws IOException {
+    private static OutputStream wrap(OutputStream file, boolean compressed) throws IOException {
         OutputStream buffered = new BufferedOutputStream(file, BUFFER_SIZE);
         return compressed ? new GZIPOutputStream(buffered, BUFFER_SIZE) : buffered;
     }
@@ -83,7 +87,7 @@ final class ExportTarget implements AutoCloseable {
         return out;
     }
 
-    /** Finishes the export and gives the file its name. */
+    /** Closes the stream and, for a file, renames it to its final name. */
     void complete() throws IOException {
         out.close();
         if (file != null) {
@@ -92,7 +96,7 @@ final class ExportTarget implements AutoCloseable {
         }
     }
 
-    /** Deletes a file that is not complete. */
+    /** Deletes the temporary file, unless {@link #complete} has succeeded. */
     @Override
     public void close() throws IOException {
         if (file != null) {
@@ -100,7 +104,10 @@ final class ExportTarget implements AutoCloseable {
         }
     }
 
-    /** A file that adds its name to the message of a failed write. Closing this stream leaves the file open. */
+    /**
+     * A stream to the temporary file that adds the file's name to the message of a failed write. Closing the stream
+     * leaves the file open.
+     */
     private static final class NamedFile extends OutputStream {
         private final AtomicOutputFile part;
         private final String name;

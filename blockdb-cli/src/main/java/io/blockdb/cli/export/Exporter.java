@@ -23,9 +23,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the content of an export: first how the tables were created, then their entries.
+ * Writes a snapshot's contents to an export: first the creation options of the tables, then their records.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class Exporter {
     private final StoreSnapshot snapshot;
@@ -40,8 +40,10 @@ public final class Exporter {
     private long erased;
 
     /**
-     * @param only the table to export; null: all tables
-     * @param bar shows the progress; null: no progress is shown
+     * Creates an exporter.
+     *
+     * @param only the table to export, or null for all tables
+     * @param bar the progress bar, or null to show no progress
      */
     public Exporter(
             StoreSnapshot snapshot,
@@ -56,22 +58,22 @@ public final class Exporter {
         this.bar = bar;
     }
 
-    /** Tables that were written. */
+    /** Returns the number of exported tables. */
     long tables() {
         return tables;
     }
 
-    /** Entries that were written. */
+    /** Returns the number of records written so far. */
     long rows() {
         return written;
     }
 
-    /** Entries that were left out because their values were erased. */
+    /** Returns the number of records omitted so far because their values are erased. */
     long erased() {
         return erased;
     }
 
-    /** Reads the index. The entries of each table are in the order of their keys. */
+    /** Exports the tables by scanning the index. Each table's records are written in key order. */
     public void fromIndex() throws IOException {
         List<TableInfo> infos = snapshot.tables(false).stream()
                 .map(StoreSnapshot.Table::info)
@@ -84,9 +86,9 @@ public final class Exporter {
     }
 
     /**
-     * Writes some entries of a table from the index, in the order of their keys.
+     * Exports a table's records that pass a filter, from the index and in key order.
      *
-     * @param placeholder is written in place of an erased value; null leaves such a key out
+     * @param placeholder the value to write instead of an erased one, or null to omit such records
      */
     void records(TableName table, Predicate<Entry> wanted, byte @Nullable [] placeholder) throws IOException {
         byte[] name = ExportRowWriter.utf8(table);
@@ -102,14 +104,14 @@ public final class Exporter {
         }
     }
 
-    /** Writes records that the caller has made. */
+    /** Exports records that the caller supplies, as a map from key to value. */
     void records(TableName table, Map<String, byte[]> records) throws IOException {
         for (Map.Entry<String, byte[]> record : records.entrySet()) {
             write(ExportRowWriter.utf8(table), record.getKey().getBytes(UTF_8), record.getValue(), 0);
         }
     }
 
-    /** Reads the ledger. The entries are in the order in which they were written. */
+    /** Exports the tables by scanning the ledger, for when the index is unusable. The records are in write order. */
     void fromLedger(BlockDb db) throws IOException {
         LiveEntryScan survey = LiveEntryScan.of(db, snapshot.entries());
         begin(survey.tables(only));

@@ -42,7 +42,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code follow}: keeps the history of PostgreSQL tables in the ledger, checks it, or ends it. */
+/** The {@code follow} command, which runs the PostgreSQL connector, or checks, inspects or removes it. */
 @Command(
         name = "follow",
         description = "Record PostgreSQL tables using change data capture (CDC).",
@@ -134,18 +134,18 @@ public final class FollowCommand extends SentenceCommand {
                 ? null
                 : new PostgresUrl(address, "follow", "SOURCE", session().streams()::variable);
         boolean json = format() == OutputFormat.JSON;
-        ConnectorName chosen = name == null ? null : new ConnectorName(name);
+        ConnectorName connectorName = name == null ? null : new ConnectorName(name);
         if (show != null) {
-            return show(show, url, chosen, json);
+            return show(show, url, connectorName, json);
         } else if (url == null) {
             throw new UsageException("name the SOURCE, as in postgresql://USER@HOST:PORT/DATABASE");
         }
         url.warnings().forEach(messages()::warning);
         try {
             if (status) {
-                return status(url, chosen, json);
+                return status(url, connectorName, json);
             } else if (check) {
-                CheckReport report = check(url, chosen, selection);
+                CheckReport report = check(url, connectorName, selection);
                 if (json) {
                     print(report::writeJson);
                 } else {
@@ -153,7 +153,7 @@ public final class FollowCommand extends SentenceCommand {
                 }
                 return report.passed() ? ExitCode.DONE : ExitCode.NO;
             }
-            String result = remove ? remove(url, chosen, selection) : follow(url, chosen, selection);
+            String result = remove ? remove(url, connectorName, selection) : follow(url, connectorName, selection);
             if (json) {
                 print(fields -> fields.writeStringField("message", result));
             } else {
@@ -189,15 +189,17 @@ public final class FollowCommand extends SentenceCommand {
                             + " To stop capturing tables, omit --authors");
         }
         if (remove && !selection.chosen().isEmpty()) {
-            // Without --table this would end the whole follower, which is hardly what the user means.
+            // Reject column options: without --table, --remove would remove the whole connector, which the user is
+            // unlikely to intend.
             throw new UsageException(
                     "--remove applies to tables and schemas, and does not accept column options. To record a"
                             + " column again, list it with --columns");
         }
     }
 
-    private int status(PostgresUrl url, @Nullable ConnectorName chosen, boolean json) throws IOException, SQLException {
-        try (Source source = new Source(url, chosen)) {
+    private int status(PostgresUrl url, @Nullable ConnectorName connectorName, boolean json)
+            throws IOException, SQLException {
+        try (Source source = new Source(url, connectorName)) {
             FollowStatus found = new FollowStatus(source, server());
             if (json) {
                 print(found::writeJson);
@@ -208,22 +210,26 @@ public final class FollowCommand extends SentenceCommand {
         }
     }
 
-    /** Reads only the ledger, so it also works when the source is gone. */
-    private int show(long xid, @Nullable PostgresUrl url, @Nullable ConnectorName chosen, boolean json)
+    /**
+     * Implements {@code --show}: prints the changes of one PostgreSQL transaction. It reads only the ledger, so it
+     * works even if the source database is gone.
+     */
+    private int show(long xid, @Nullable PostgresUrl url, @Nullable ConnectorName connectorName, boolean json)
             throws IOException {
         if (xid < 0) {
             throw new UsageException("--show: expected the id of a transaction, found " + xid);
         }
-        ConnectorName follower = chosen != null || url == null || url.database().isEmpty()
-                ? chosen
-                : ConnectorName.ofDatabase(url.database());
-        if (follower == null) {
+        ConnectorName connector =
+                connectorName != null || url == null || url.database().isEmpty()
+                        ? connectorName
+                        : ConnectorName.ofDatabase(url.database());
+        if (connector == null) {
             throw new UsageException("--show needs --name, or a SOURCE with its database");
         }
-        TableName transactions = follower.transactions();
+        TableName transactions = connector.transactions();
         return database().reading(db -> {
             TransactionReport report = new TransactionReport(
-                    db, transactions, follower.position(), xid, session().cancellation()::check);
+                    db, transactions, connector.position(), xid, session().cancellation()::check);
             if (report.hasImportedParts()) {
                 String imported =
                         " was imported, or written by somebody other than the connector, so its changes are not"
@@ -256,7 +262,7 @@ public final class FollowCommand extends SentenceCommand {
         out().line(new String(JsonTree.write(fields), UTF_8));
     }
 
-    /** Prints the message, and each statement on a line of its own. */
+    /** Prints a failure's message, followed by each corrective SQL statement or command on a separate line. */
     private void print(FollowException failure) {
         messages().error(failure.getMessage() + (failure.statements().isEmpty() ? "" : ":"));
         for (String statement : failure.statements()) {
@@ -268,54 +274,54 @@ public final class FollowCommand extends SentenceCommand {
         return new RemoteLedgerServer(RemoteDatabaseProvider.required(root(), "follow"));
     }
 
-    private String follow(PostgresUrl url, @Nullable ConnectorName chosen, Selection selection)
+    private String follow(PostgresUrl url, @Nullable ConnectorName connectorName, Selection selection)
             throws IOException, SQLException {
         try (TerminalReporter reporter = new TerminalReporter(session(), "Following");
                 FollowProgress progress = new FollowProgress(reporter, metricsFile)) {
-            runUntilSignal(new Connector(server(), selection, once, repair, failover, progress), url, chosen);
+            runUntilSignal(new Connector(server(), selection, once, repair, failover, progress), url, connectorName);
             return "Recorded " + CountFormat.format(progress.written(), "change");
         }
     }
 
     /**
-     * A signal leaves the follower two seconds to record the source's time.
-     * If that fails, the time that it recorded last stays in force.
+     * Runs the connector until it finishes or the process receives a signal. After a signal, the connector has two
+     * seconds to record a final watermark; otherwise the previous watermark stays in effect.
      */
-    private static void runUntilSignal(Connector follower, PostgresUrl url, @Nullable ConnectorName chosen)
+    private static void runUntilSignal(Connector connector, PostgresUrl url, @Nullable ConnectorName connectorName)
             throws IOException, SQLException {
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
         Thread atExit = new Thread(() -> {
-            follower.stop();
+            connector.stop();
             ended.completeOnTimeout(false, 2, TimeUnit.SECONDS).join();
         });
         Runtime.getRuntime().addShutdownHook(atExit);
         try {
-            follower.run(url, chosen);
+            connector.run(url, connectorName);
         } finally {
             ended.complete(true);
             try {
                 Runtime.getRuntime().removeShutdownHook(atExit);
             } catch (IllegalStateException exiting) {
-                // The hook is running.
+                // The JVM is shutting down, so the hook is already running.
             }
         }
     }
 
-    private CheckReport check(PostgresUrl url, @Nullable ConnectorName chosen, Selection selection)
+    private CheckReport check(PostgresUrl url, @Nullable ConnectorName connectorName, Selection selection)
             throws IOException, SQLException {
         try (TerminalReporter reporter = new TerminalReporter(session(), "Checking");
                 FollowProgress progress = new FollowProgress(reporter, null);
-                Source source = new Source(url, chosen)) {
+                Source source = new Source(url, connectorName)) {
             return new FollowCheck(source, server(), selection.secret(), progress)
                     .run(selection.named().keySet());
         }
     }
 
-    private String remove(PostgresUrl url, @Nullable ConnectorName chosen, Selection selection)
+    private String remove(PostgresUrl url, @Nullable ConnectorName connectorName, Selection selection)
             throws IOException, SQLException {
         try (TerminalReporter reporter = new TerminalReporter(session(), "Removing");
                 FollowProgress progress = new FollowProgress(reporter, null);
-                Source source = new Source(url, chosen)) {
+                Source source = new Source(url, connectorName)) {
             FollowRemoval removal = new FollowRemoval(source, server(), selection.secret(), progress);
             return selection.options().contains(FollowOption.AUTHORS)
                     ? removal.removeTrigger()

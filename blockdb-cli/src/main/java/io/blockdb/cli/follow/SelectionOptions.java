@@ -20,13 +20,19 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of {@code follow} that choose tables and columns. */
+/** The options of the {@code follow} command that select the tables and columns to capture. */
 final class SelectionOptions {
 
-    /** A name, which needs double quotes if it has a dot or a comma. */
+    /**
+     * The regular expression for a PostgreSQL identifier, which must be in double quotes if it contains a dot or a
+     * comma.
+     */
     private static final String NAME = "(?:\"[^\"]++\"|[^\".,]++)";
 
-    /** One item of a list of columns. Without a table, it belongs to that of the item before. */
+    /**
+     * Matches one item of a comma-separated column list, {@code [[SCHEMA.]TABLE.]COLUMN}. An item without a table
+     * belongs to the table of the previous item.
+     */
     private static final Pattern ITEM =
             Pattern.compile("(?:(?<table>" + NAME + "(?:\\." + NAME + ")?)\\.)?(?<column>" + NAME + ")(?:,(?=.)|\\z)");
 
@@ -121,7 +127,7 @@ final class SelectionOptions {
                     table = SourceCatalog.parseName(item.group("table"));
                 }
                 if (!found || table == null) {
-                    // An address in the wrong place may have a password.
+                    // Do not echo a misplaced connection URL, which may contain a password.
                     throw new UsageException(
                             option + ": expected SCHEMA.TABLE.COLUMN, and further columns after commas;" + " found "
                                     + (list.contains("://") ? "an address" : "'" + list + "'"));

@@ -21,7 +21,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Prints one transaction of the source, across its tables and parts. It holds one part's record and one row. */
+/**
+ * Prints the changes of one PostgreSQL transaction for {@code follow --show}. The connector stores a large transaction
+ * in several parts; only one part's transaction record and one row are in memory at a time.
+ */
 final class TransactionReport {
 
     private final Database db;
@@ -31,29 +34,30 @@ final class TransactionReport {
     private final boolean hasImportedParts;
 
     /**
-     * Looks for the transaction.
+     * Finds the parts of a transaction in the connector's transaction table.
      *
-     * @param id with or without PostgreSQL's epoch in its upper half. The log has only the lower one
-     * @param goingOn called regularly; an exception that it throws ends the search
+     * @param id the transaction id, with or without PostgreSQL's epoch in its upper 32 bits. The WAL has only the lower
+     *     32 bits
+     * @param checkCancelled called regularly; it cancels the search by throwing
      */
-    TransactionReport(Database db, TableName transactions, TableName positions, long id, Runnable goingOn)
+    TransactionReport(Database db, TableName transactions, TableName positions, long id, Runnable checkCancelled)
             throws IOException {
         this.db = db;
         this.transactions = transactions;
         xid = id & 0xFFFF_FFFFL;
-        List<byte[]> found = RecordedPart.keysOf(db.now(), transactions, xid, goingOn);
-        // The keys have the order of the log, so imported records come first.
+        List<byte[]> found = RecordedPart.keysOf(db.now(), transactions, xid, checkCancelled);
+        // The keys are in WAL order, so records imported from a previous database come first. Skip them.
         int first = 0;
         while (first < found.size()
                 && new RecordedPart(db.store(), transactions, found.get(first)).isImported(positions)) {
-            goingOn.run();
+            checkCancelled.run();
             first++;
         }
         keys = found.subList(first, found.size());
         hasImportedParts = first > 0;
     }
 
-    /** Whether the report leaves out parts whose changes are in an earlier database. */
+    /** Returns whether the report omits imported parts, whose changes are in a previous database. */
     boolean hasImportedParts() {
         return hasImportedParts;
     }
@@ -135,10 +139,10 @@ final class TransactionReport {
         return value == null ? null : bytes == null ? "(erased)" : Text.shown(bytes);
     }
 
-    /** Writes one object, on one line. */
+    /** Writes the report as one JSON object on a single line. */
     void writeJson(Output out) throws IOException {
         try (JsonGenerator json = new JsonFactory().createGenerator(out)) {
-            // After a failure, the output must not look complete.
+            // Do not close open JSON objects automatically, so that the output does not look complete after a failure.
             json.disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET)
                     .disable(JsonGenerator.Feature.AUTO_CLOSE_JSON_CONTENT);
             json.writeStartObject();
@@ -181,7 +185,8 @@ final class TransactionReport {
     }
 
     /**
-     * A row is an object. An erased one is the text "(erased)", and what another writer has put there is a text too.
+     * Writes a value as a JSON field. A row is written as an object, an erased value as the string "(erased)", and any
+     * other value, which another writer must have stored, as a string.
      */
     private static void write(JsonGenerator json, String field, @Nullable Value value) throws IOException {
         byte[] bytes = bytes(value);

@@ -1,4 +1,11 @@
-/** The options and the output of the command {@code follow}. The work is in {@code io.blockdb.postgres}. */
+/**
+ * The {@code follow} command, which runs the PostgreSQL connector. The connector itself is in
+ * {@code io.blockdb.postgres.follow}.
+ *
+ * <p>{@link FollowCommand} chooses the task (run, check, status or remove) and prints its result.
+ * {@link SelectionOptions} parses the tables and columns to capture, and {@link TransactionReport} prints one recorded
+ * transaction.
+ */
 @NullMarked
 package io.blockdb.cli.follow;
 

@@ -19,7 +19,9 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code mirror}: keeps a copy of tables in PostgreSQL, or checks one. */
+/**
+ * The {@code mirror} command, which replicates BlockDB tables to PostgreSQL, or compares such a copy with the ledger.
+ */
 @Command(
         name = "mirror",
         description = "Replicate a server's tables to PostgreSQL for SQL access.",

@@ -15,7 +15,7 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The server of {@code --url}, as {@code follow} and {@code mirror} use it. */
+/** Adapts the BlockDB server of {@code --url} to the interface that the PostgreSQL connector and the mirror use. */
 public record RemoteLedgerServer(RemoteDatabase server) implements LedgerServer {
     @Override
     public Store store() {

@@ -9,7 +9,10 @@ import io.blockdb.postgres.Reporter;
 import io.blockdb.text.Text;
 import java.io.IOException;
 
-/** Prints a status line with messages above it, and at the end a report. */
+/**
+ * Shows the progress of the PostgreSQL connector or the mirror on the terminal, as a status line with messages above
+ * it. Also prints their final report.
+ */
 public final class TerminalReporter implements Reporter, AutoCloseable {
     private final CliSession session;
     private final ProgressBar bar;

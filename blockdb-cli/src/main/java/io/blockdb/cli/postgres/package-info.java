@@ -1,4 +1,8 @@
-/** Gives {@code io.blockdb.postgres} the server and the terminal of a command. */
+/**
+ * Adapters that connect {@code io.blockdb.postgres} to the command line, for the commands that run the connector and
+ * the mirror. {@link RemoteLedgerServer} provides the BlockDB server, and {@link TerminalReporter} provides progress
+ * output and cancellation.
+ */
 @NullMarked
 package io.blockdb.cli.postgres;
 

@@ -44,38 +44,50 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A database for {@code --verified} and {@code --proved}. It chooses the keys that count, remembers them after a
- * verdict, and prints verdicts and failures. {@link TrustedDatabase} does all checks.
+ * Sets up proof verification for a command that runs with {@code --verified} or {@code --proved}. It selects the
+ * trusted keys (those of {@code --verifier-key}, else the stored ones, else trust on first use), stores them after a
+ * successful verification, and prints verdicts and failures. {@link TrustedDatabase} does the verification itself.
  *
- * <p>Threading: one thread; for one command.
+ * <p>Threading: not thread-safe; each command creates its own.
  */
 final class CheckedDatabase {
-    /** With these, a result is open. The others follow from the question, or a row's state shows them. */
+    /**
+     * The caveats that make a result only partly proved, so that it gets no check mark. The other caveats are inherent
+     * in the kind of query, or visible in a row's state.
+     */
     private static final Set<Caveat> UNCHECKED =
             Set.of(Caveat.TIME, Caveat.EXPIRY, Caveat.GAPS, Caveat.DELETES, Caveat.OTHER_WRITES, Caveat.AUTHOR);
 
-    /** Follows each proved list of changes, so that a proxy gains nothing by dropping the warnings of breaks. */
+    /**
+     * The warning about recording gaps that follows every proved list of changes. It is unconditional, so that a proxy
+     * gains nothing by dropping the server's unsigned warnings about gaps.
+     */
     static final String BREAKS_UNPROVED =
             "  Not proved: that every change has reached the ledger. Only 'evidence' has the breaks under a signature.";
 
     private final ErrorOutput messages;
-    private final LedgerTrustStore memory;
+    private final LedgerTrustStore trustStore;
     private final @Nullable String address;
-    private final LedgerId first;
+    private final LedgerId firstLedger;
     private final List<VerifierKey> keys = new ArrayList<>();
     private final TrustedDatabase trusted;
 
-    /** What the user must be told about each key; null if the keys are named, or were shown before. */
-    private @Nullable String warning;
+    /**
+     * The text of the notice to print for each trusted key. Null if the user specified the keys, or has already been
+     * shown them.
+     */
+    private @Nullable String keyNotice;
 
     /**
+     * Selects the trusted keys, and checks that they belong to the database.
+     *
      * @param named the keys of {@code --verifier-key}; may be empty
-     * @param cannotSign as in {@link DirectoryProofs}
+     * @param cannotSign the error message for when a new checkpoint is needed; null if the database is open for writing
      */
     CheckedDatabase(CliSession session, Database db, List<VerifierKey> named, @Nullable String cannotSign)
             throws IOException {
         this.messages = session.messages();
-        this.memory = LedgerTrustStore.of(session.streams());
+        this.trustStore = LedgerTrustStore.of(session.streams());
         this.address = db instanceof RemoteDatabase server ? server.address() : null;
         UntrustedEvidenceSource source =
                 db instanceof RemoteDatabase server ? proofs(server) : new DirectoryProofs(db, cannotSign);
@@ -83,35 +95,41 @@ final class CheckedDatabase {
         if (listed.isEmpty()) {
             throw new IOException("the database lists no key that signs for it: nothing can be proved");
         }
-        this.first = listed.get(0).origin().ledgerId();
+        this.firstLedger = listed.get(0).origin().ledgerId();
         checkServer();
-        keys.addAll(!named.isEmpty() ? named : memory.wereShown(first) ? memory.keys(first) : List.of());
+        keys.addAll(
+                !named.isEmpty()
+                        ? named
+                        : trustStore.wereShown(firstLedger) ? trustStore.keys(firstLedger) : List.of());
         if (keys.isEmpty()) {
             addUnshownKeys(source);
         }
-        if (keys.stream().noneMatch(key -> key.origin().ledgerId().equals(first))) {
+        if (keys.stream().noneMatch(key -> key.origin().ledgerId().equals(firstLedger))) {
             throw new IOException((named.isEmpty() ? "the remembered key" : "the key of --verifier-key")
-                    + " belongs to ledger " + keys.get(0).origin().ledgerId() + ", and the database is ledger " + first
+                    + " belongs to ledger " + keys.get(0).origin().ledgerId() + ", and the database is ledger "
+                    + firstLedger
                     + ". Nothing is shown");
         }
         try {
             Keyring keyring = new Keyring(List.of(new Signer(keys)), 1);
-            this.trusted = new TrustedDatabase(keyring, memory.checkpoints(first), memory::checkpoints, source);
+            this.trusted =
+                    new TrustedDatabase(keyring, trustStore.checkpoints(firstLedger), trustStore::checkpoints, source);
         } catch (IllegalArgumentException e) {
             throw new UsageException("--verifier-key: " + e.getMessage());
         }
         if (db instanceof RemoteDatabase server) {
             server.ownWrites().forEach(this::wrote);
         }
-        if (!trusted.all().get(0).equals(first)) {
-            throw new IOException("the server lists the keys of ledger " + first + ", which is not its first shard");
+        if (!trusted.all().get(0).equals(firstLedger)) {
+            throw new IOException(
+                    "the server lists the keys of ledger " + firstLedger + ", which is not its first shard");
         }
     }
 
-    /** Makes this command's reads at least as new as an earlier write of its session. */
+    /** Makes this command's reads include an earlier write of the same session (read-your-writes). */
     private void wrote(WriteResult written) {
         LedgerId ledger = VerifiedWrite.ledger(written);
-        trusted.wrote(ledger == null ? first : ledger, written.commit().height(), written.transaction());
+        trusted.wrote(ledger == null ? firstLedger : ledger, written.commit().height(), written.transaction());
     }
 
     private static HttpProofs proofs(RemoteDatabase server) {
@@ -134,28 +152,35 @@ final class CheckedDatabase {
         return new HttpProofs(sender, false);
     }
 
-    /** Refuses a server that serves another ledger than before: it could hide a changed history that way. */
+    /**
+     * Rejects a server whose ledger id differs from the one stored for its address. A new id could hide a rewritten
+     * history.
+     */
     private void checkServer() throws IOException {
-        LedgerId before = address == null ? null : memory.ledgerOf(address);
-        if (address != null && before != null && !before.equals(first)) {
-            throw new IOException(address + " served ledger " + before + " before, and serves ledger " + first
+        LedgerId before = address == null ? null : trustStore.ledgerOf(address);
+        if (address != null && before != null && !before.equals(firstLedger)) {
+            throw new IOException(address + " served ledger " + before + " before, and serves ledger " + firstLedger
                     + " now. Nothing is shown. If another database is served there on purpose, remove "
-                    + memory.server(address));
+                    + trustStore.server(address));
         }
     }
 
-    /** Takes the keys that an earlier release has remembered. Without any, it takes those that sign now. */
+    /**
+     * Trusts the keys that an older release stored without showing them all to the user. If there are none, trusts the
+     * keys that sign now (trust on first use).
+     */
     private void addUnshownKeys(UntrustedEvidenceSource source) throws IOException {
         Receipt layout = source.layout();
-        List<LedgerId> ledgers =
-                layout == null ? List.of(first) : TrustedDatabase.layout(layout).ledgers();
-        boolean known = !memory.keys(first).isEmpty();
-        warning = known
+        List<LedgerId> ledgers = layout == null
+                ? List.of(firstLedger)
+                : TrustedDatabase.layout(layout).ledgers();
+        boolean known = !trustStore.keys(firstLedger).isEmpty();
+        keyNotice = known
                 ? "has a remembered key that you may not have seen"
                 : "is seen for the first time: its key is trusted from now on";
         for (LedgerId ledger : ledgers) {
             for (VerifierKey key :
-                    known ? memory.keys(ledger) : signers(source, ledger.equals(first) ? null : ledger)) {
+                    known ? trustStore.keys(ledger) : signers(source, ledger.equals(firstLedger) ? null : ledger)) {
                 if (!keys.contains(key)) {
                     keys.add(key);
                 }
@@ -163,7 +188,10 @@ final class CheckedDatabase {
         }
     }
 
-    /** The list of the database only spells out the keys whose signatures a cosigned checkpoint has. */
+    /**
+     * Returns the keys that have signed a ledger's current cosigned checkpoint. The database's own list only supplies
+     * the candidates, so a listed key that has not signed is never trusted.
+     */
     private static List<VerifierKey> signers(UntrustedEvidenceSource source, @Nullable LedgerId ledger)
             throws IOException {
         Checkpoint checkpoint = source.cosigned().checkpoint(ledger, 0);
@@ -184,12 +212,12 @@ final class CheckedDatabase {
     }
 
     /**
-     * Refuses a write that no trusted key could sign. A command writes once, so it asks for the keys itself. That also
-     * works with a directory and an older server.
+     * Throws before a write if none of a ledger's active keys is trusted, because the write could then not be verified.
+     * A command writes only once, so it simply fetches the keys, which also works for a directory and an older server.
      */
     void requireSigningKey(Database db, LedgerId ledger) throws IOException {
         List<LedgerKey> listed = db instanceof RemoteDatabase server
-                ? server.execute(new ProofCalls(ledger.equals(first) ? null : ledger, false).keys())
+                ? server.execute(new ProofCalls(ledger.equals(firstLedger) ? null : ledger, false).keys())
                 : db.proofs().keys();
         List<VerifierKey> active =
                 listed.stream().filter(LedgerKey::active).map(LedgerKey::key).toList();
@@ -206,12 +234,18 @@ final class CheckedDatabase {
         return trusted;
     }
 
-    /** The work of a command on a database, with the reason why that cannot sign, or null. */
+    /**
+     * An action on an open database. {@code cannotSign} is the error message for when a new checkpoint is needed, or
+     * null if the database is open for writing.
+     */
     interface Work<T> {
         T with(Database db, @Nullable String cannotSign) throws IOException;
     }
 
-    /** Opens a directory for writing only if its newest checkpoint lacks a block, and if that is possible. */
+    /**
+     * Runs a verified read. If a directory's newest checkpoint does not cover every block, first tries to open the
+     * directory for writing and sign a new one.
+     */
     static <T> T reading(DatabaseProvider source, Work<T> work) throws IOException {
         String missing = "no signed checkpoint covers the entry yet, and none can be signed now";
         boolean covered = source.directory() == null
@@ -237,25 +271,29 @@ final class CheckedDatabase {
         return source.reading(db -> work.with(db, cannotSign));
     }
 
-    /** Remembers the keys, which replace all earlier ones, and shows those that the user has not named or seen. */
+    /**
+     * Stores the trusted keys in place of any earlier ones, and the server's ledger id. Prints the keys if the user has
+     * neither specified nor seen them.
+     */
     void remember() throws IOException {
-        for (VerifierKey key : warning == null ? List.<VerifierKey>of() : keys) {
-            messages.note("ledger " + key.origin().ledgerId() + " " + warning
+        for (VerifierKey key : keyNotice == null ? List.<VerifierKey>of() : keys) {
+            messages.note("ledger " + key.origin().ledgerId() + " " + keyNotice
                     + ". Compare it with the one that its owner gives you: " + key);
         }
-        warning = null;
-        if (!memory.wereShown(first) || !keys.equals(memory.keys(first))) {
-            memory.rememberKeys(first, keys);
+        keyNotice = null;
+        if (!trustStore.wereShown(firstLedger) || !keys.equals(trustStore.keys(firstLedger))) {
+            trustStore.rememberKeys(firstLedger, keys);
         }
-        if (address != null && memory.ledgerOf(address) == null) {
-            memory.rememberLedger(address, first);
+        if (address != null && trustStore.ledgerOf(address) == null) {
+            trustStore.rememberLedger(address, firstLedger);
         }
     }
 
     /**
-     * Tells the command's JSON what could not be checked, in the words of the Python and JavaScript clients.
+     * Adds the caveats that leave a result partly unproved to the command's JSON output, under the names that the
+     * Python and JavaScript clients use. Returns the verdict unchanged.
      *
-     * @param alsoAsked what this question needs, although others do not
+     * @param alsoAsked caveats beyond {@link #UNCHECKED} that matter for this particular query
      */
     static Verdict noted(CliSession session, Verdict verdict, Caveat... alsoAsked) {
         session.out()
@@ -268,9 +306,10 @@ final class CheckedDatabase {
     }
 
     /**
-     * Says on standard error what is proved, by whom, and what is not.
+     * Prints to standard error what is proved, which keys signed it, and what is not proved.
      *
-     * @param inPart replaces the tick and the sentence if {@link #noted} has found something unchecked
+     * @param inPart the headline that replaces the check mark and {@code sentence} if {@link #noted} has recorded a
+     *     caveat
      */
     static void print(CliSession session, String sentence, String inPart, Verdict verdict) throws IOException {
         ErrorOutput messages = session.messages();
@@ -281,7 +320,10 @@ final class CheckedDatabase {
         verdict.unproved().forEach(caveat -> messages.line("  " + caveat.sentence()));
     }
 
-    /** The failure of a call that has written nothing. Its exit code is never that of an absent key. */
+    /**
+     * Converts the failure of a call that has written nothing into the exception to report, or rethrows it. The
+     * resulting exit code never equals that of an absent key.
+     */
     static IOException failure(CliSession session, RuntimeException e) throws IOException {
         if (e instanceof RefusedException refused) {
             if (refused.isMissingMoment()) {
@@ -306,7 +348,10 @@ final class CheckedDatabase {
         throw e;
     }
 
-    /** The failure of a write that is not proved. If it has met another history, the evidence of that is kept. */
+    /**
+     * Returns the exception for a write that could not be verified. If the cause is a conflicting history, saves the
+     * conflicting checkpoint as evidence.
+     */
     static IOException unproved(CliSession session, OutcomeUnknownException e) {
         String text = e.getMessage();
         if (e.getCause() instanceof LedgerConflictException conflict) {
@@ -319,15 +364,15 @@ final class CheckedDatabase {
         return new IOException(text, e);
     }
 
-    private static String describe(LedgerTrustStore memory, LedgerConflictException e) throws IOException {
+    private static String describe(LedgerTrustStore trustStore, LedgerConflictException e) throws IOException {
         LedgerId ledger = e.remembered().origin().ledgerId();
         StringBuilder text = new StringBuilder("the history of this ledger was changed: "
                 + CountFormat.format(e.remembered().treeSize(), "block") + " were seen before, and the "
                 + CountFormat.format(e.received().treeSize(), "block")
                 + " that it has now do not continue them. Either somebody rewrote the ledger, or an older backup was"
                 + " restored: ask whoever runs the database. The evidence, two signed checkpoints: "
-                + memory.checkpoint(ledger) + " (seen before) and "
-                + memory.keepEvidence(ledger, e.received().note()) + " (now). ");
+                + trustStore.checkpoint(ledger) + " (seen before) and "
+                + trustStore.keepEvidence(ledger, e.received().note()) + " (now). ");
         for (VerifierKey key : e.convicted()) {
             text.append("Key ").append(key.keyId()).append(" signed both, which proves that it signed two histories. ");
         }

@@ -27,7 +27,10 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of {@code diff} that ask for receipts or proofs of state, and the read that they ask for. */
+/**
+ * The {@code --verified} and {@code --proved} options of the {@code diff} command, and the verified read that they
+ * request.
+ */
 public final class CheckedDiff {
     @Option(
             names = "--verified",
@@ -48,19 +51,24 @@ public final class CheckedDiff {
                     + " previous check.")
     private List<String> verifierKeys = new ArrayList<>();
 
-    /** Whether the answer is checked. */
+    /** Returns whether {@code --verified} or {@code --proved} is given. */
     public boolean asked() {
         return ProvedOptions.asked(verified, proved, verifierKeys);
     }
 
     /**
-     * What a read has found besides the records.
+     * The outcome of a verified diff, apart from its records.
      *
-     * @param gaps what the conditions could not compare
+     * @param gaps reports the fields that {@code --where} could not compare
      */
     public record Result(Verdict verdict, DiffTotals gaps) {}
 
-    /** Hands on each checked record, with a way to its checked values by their sequences. */
+    /**
+     * Runs a verified diff.
+     *
+     * @param records receives each verified record, and a function that returns the record's verified value for a
+     *     sequence
+     */
     public Result run(
             CliSession session,
             DatabaseProvider source,
@@ -103,7 +111,7 @@ public final class CheckedDiff {
         }
     }
 
-    /** Says on standard error what is proved, by whom, and what is not. */
+    /** Prints to standard error what is proved, which keys signed it, and what is not proved. */
     public void printSummary(CliSession session, DiffQuery query, Verdict verdict) throws IOException {
         String by = query.authors().isEmpty() ? "" : by(query.authors().get(0));
         String what = " of table " + Text.printable(query.table() + by) + ", as it is "
@@ -127,7 +135,10 @@ public final class CheckedDiff {
         return proved ? "no proof shows that all erasures are listed" : "the time of a block is not proved";
     }
 
-    /** Says how an author was understood. Receipts have no names, so a name never finds a principal. */
+    /**
+     * Returns a phrase that explains how the author filter was interpreted. Receipts contain ids but no names, so a
+     * name never matches a principal.
+     */
     private static String by(String author) {
         return Principal.isId(author)
                 ? " by the principal " + author + " (not by an end user with this id)"

@@ -41,9 +41,10 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The evidence of a directory, which has one ledger.
+ * Supplies proofs from a local data directory with one ledger, so that the client's verifier can check it like a
+ * server.
  *
- * @param cannotSign null if the database is open for writing; otherwise what to say when a signature is missing
+ * @param cannotSign the error message for when a new checkpoint is needed; null if the database is open for writing
  */
 record DirectoryProofs(Database db, @Nullable String cannotSign) implements UntrustedEvidenceSource {
     private static final int PAGE = 1000;
@@ -99,7 +100,7 @@ record DirectoryProofs(Database db, @Nullable String cannotSign) implements Untr
         try {
             return new GrowthProof(read(() -> engine().consistency(from, to)), null);
         } catch (IllegalArgumentException e) {
-            return null; // the ledger does not have that many blocks
+            return null; // the ledger has fewer blocks
         }
     }
 
@@ -136,7 +137,8 @@ record DirectoryProofs(Database db, @Nullable String cannotSign) implements Untr
 
     @Override
     public MomentProof moment(TableName table, AsOf asOf) {
-        // A block that is fixed shows its time in answer to any time.
+        // A proof includes the block's header, and so its timestamp, only if a time is requested. For a fixed height,
+        // request an arbitrary time.
         boolean fixed = !asOf.heights().isEmpty();
         Long micros = fixed ? Long.valueOf(0) : asOf.point().micros();
         return read(() -> {
@@ -175,7 +177,10 @@ record DirectoryProofs(Database db, @Nullable String cannotSign) implements Untr
                         List.of(part.withPrevious(receipt(null, part.firstSequence() - 1))), null, proof.salts());
     }
 
-    /** A cursor is the first key of its page. */
+    /**
+     * Lists one page of keys with their sequences. The cursor is the page's first key in hex, or null for the first
+     * page.
+     */
     @Override
     public Hints scan(
             @Nullable LedgerId ledger,
@@ -185,13 +190,13 @@ record DirectoryProofs(Database db, @Nullable String cannotSign) implements Untr
             @Nullable String cursor,
             @Nullable Integer limit) {
         KeyRange rest = cursor == null ? range : KeyRange.between(HexFormat.of().parseHex(cursor), range.to());
-        int most = Objects.requireNonNullElse(limit, PAGE);
+        int maxKeys = Objects.requireNonNullElse(limit, PAGE);
         return read(() -> {
             List<Hint> hints = new ArrayList<>();
             try (ScanCursor keys =
-                    db.read(asOf.point()).scan(new StoreScan(table, rest, EntryDetail.KEY, false, true, most))) {
+                    db.read(asOf.point()).scan(new StoreScan(table, rest, EntryDetail.KEY, false, true, maxKeys))) {
                 while (keys.next()) {
-                    if (hints.size() == most) {
+                    if (hints.size() == maxKeys) {
                         return new Hints(hints, HexFormat.of().formatHex(keys.key()), asOf.heights());
                     }
                     hints.add(new Hint(keys.key(), keys.sequence()));
@@ -201,7 +206,10 @@ record DirectoryProofs(Database db, @Nullable String cannotSign) implements Untr
         });
     }
 
-    /** A cursor is the first sequence of its page. */
+    /**
+     * Lists one page of a key's revisions. The cursor is the page's first sequence in decimal, or null for the first
+     * page.
+     */
     @Override
     public Hints history(TableName table, byte[] key, @Nullable String cursor) {
         StoreSnapshot.History page =

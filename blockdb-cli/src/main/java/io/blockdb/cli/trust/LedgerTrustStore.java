@@ -19,10 +19,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is remembered about ledgers for this user, in readable text files: for each ledger the newest trusted checkpoint
- * and the keys that may sign, and for each server the ledger that it serves.
+ * The user's trust store, a directory of text files. It holds each ledger's newest trusted checkpoint and public keys,
+ * and the ledger id last seen at each server address.
  *
- * <p>Threading: any thread; several processes may share the files.
+ * <p>Threading: thread-safe; several processes may share the files.
  */
 final class LedgerTrustStore {
     private final Path directory;
@@ -32,7 +32,7 @@ final class LedgerTrustStore {
     }
 
     /**
-     * Returns the memory of the user.
+     * Opens the current user's trust store, and creates its directory if necessary.
      *
      * @throws UsageException if the user has no home directory
      */
@@ -44,17 +44,20 @@ final class LedgerTrustStore {
         return new LedgerTrustStore(Files.createDirectories(state.resolve("ledgers")));
     }
 
-    /** The newest checkpoint of a ledger. */
+    /** Returns the store for a ledger's newest trusted checkpoint. */
     CheckpointStore checkpoints(LedgerId ledger) {
         return CheckpointStore.inFile(checkpoint(ledger));
     }
 
-    /** The file of {@link #checkpoints}. */
+    /** Returns the file that holds a ledger's newest trusted checkpoint. */
     Path checkpoint(LedgerId ledger) {
         return directory.resolve(ledger + ".checkpoint");
     }
 
-    /** The keys of a ledger, and of the other shards if it is shard 0; empty if it is not known yet. */
+    /**
+     * Returns the keys stored for a ledger, or an empty list if there are none. Those of shard 0 include the keys of
+     * all other shards.
+     */
     List<VerifierKey> keys(LedgerId ledger) throws IOException {
         List<VerifierKey> keys = new ArrayList<>();
         Path file = directory.resolve(ledger + ".keys");
@@ -68,12 +71,15 @@ final class LedgerTrustStore {
         return keys;
     }
 
-    /** Whether the user has named or seen all {@link #keys}. An earlier release showed only one of them. */
+    /**
+     * Returns whether the user has specified or been shown all stored keys of a ledger. An older release showed only
+     * one of them.
+     */
     boolean wereShown(LedgerId ledger) {
         return Files.exists(directory.resolve(ledger + ".shown"));
     }
 
-    /** Replaces all keys of a database by some that the user has named or seen. */
+    /** Replaces a database's stored keys, and marks the new ones as specified by or shown to the user. */
     void rememberKeys(LedgerId ledger, List<VerifierKey> keys) throws IOException {
         write(
                 directory.resolve(ledger + ".keys"),
@@ -81,7 +87,7 @@ final class LedgerTrustStore {
         write(directory.resolve(ledger + ".shown"), List.of());
     }
 
-    /** The ledger that a server served, or null if it is not known yet. */
+    /** Returns the ledger id stored for a server address, or null if there is none. */
     @Nullable
     LedgerId ledgerOf(String address) throws IOException {
         Path file = server(address);
@@ -93,20 +99,21 @@ final class LedgerTrustStore {
         }
     }
 
-    /** Remembers which ledger a server serves. */
+    /** Stores the id of the ledger that a server address serves. */
     void rememberLedger(String address, LedgerId ledger) throws IOException {
         write(server(address), List.of(ledger.toString()));
     }
 
-    /** The file of {@link #ledgerOf}. */
+    /** Returns the file that holds the ledger id for a server address. */
     Path server(String address) {
         return directory.resolve(URLEncoder.encode(address, StandardCharsets.UTF_8) + ".server");
     }
 
-    /** Saves a checkpoint that contradicts the remembered one. Returns the file. */
+    /** Saves a checkpoint that conflicts with the trusted one, and returns the file's path. */
     Path keepEvidence(LedgerId ledger, String note) throws IOException {
         Path file = directory.resolve(ledger + ".conflict");
-        // The first one may have the remembered size, and so prove two histories. No later one replaces it.
+        // Never overwrite the first conflicting checkpoint: it may have the same size as the trusted one, and so prove
+        // a fork.
         if (Files.exists(file) && !lines(file).equals(note.lines().toList())) {
             file = directory.resolve(ledger + ".latest.conflict");
         }

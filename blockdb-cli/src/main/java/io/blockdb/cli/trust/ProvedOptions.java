@@ -13,7 +13,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of {@code get}, {@code history} and {@code scan} that ask for receipts or a proof of state. */
+/**
+ * The options of {@code get}, {@code history} and {@code scan} that request verification by receipts
+ * ({@code --verified}) or by a state proof ({@code --proved}, {@code --proof}).
+ */
 public final class ProvedOptions {
     @Option(
             names = "--verified",
@@ -41,7 +44,7 @@ public final class ProvedOptions {
                     + " previous check.")
     private List<String> verifierKeys = new ArrayList<>();
 
-    /** Whether the answer is checked. */
+    /** Validates the options, and returns whether they request any verification. */
     public boolean asked() {
         ReceiptFile.check("--proof", file);
         return asked(verified, isProved(), verifierKeys);
@@ -57,12 +60,12 @@ public final class ProvedOptions {
         return verified || proved;
     }
 
-    /** Whether a proof of state is asked for. */
+    /** Returns whether the options request a state proof. */
     public boolean isProved() {
         return proved || file != null;
     }
 
-    /** The read that answers a question. */
+    /** Returns a verified read for a query, which has not started yet. */
     public ProvedRead read(CliSession session, DatabaseProvider source, StateQuestion question, @Nullable AtOption at) {
         return new ProvedRead(
                 session,

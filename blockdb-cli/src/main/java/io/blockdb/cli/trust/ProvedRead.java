@@ -33,9 +33,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read with {@code --verified} or {@code --proved}: opens the database, saves the evidence, and prints the verdict.
+ * One read with {@code --verified} or {@code --proved}. It opens the database, verifies each row, optionally saves the
+ * state proof to a file, and prints the verdict.
  *
- * <p>Threading: one thread; used once.
+ * <p>Threading: not thread-safe. An instance is used once.
  */
 public final class ProvedRead {
     private final CliSession session;
@@ -51,8 +52,10 @@ public final class ProvedRead {
     private List<LedgerId> shards = List.of();
 
     /**
-     * @param proved whether it needs a proof of state, and not receipts
-     * @param file gets the proof of state
+     * Creates a read, which {@link #run} performs.
+     *
+     * @param proved true to verify a state proof, false to verify only receipts
+     * @param file the file to which the state proof is saved, or null
      */
     ProvedRead(
             CliSession session,
@@ -72,7 +75,10 @@ public final class ProvedRead {
         this.rows = new StateRows(question, asOf.expiryTime(session.clock().instant()), true);
     }
 
-    /** Lets a directory read what the proofs of a table lack, and shows the progress. */
+    /**
+     * Brings a table's state proofs up to date with the ledger if the database is a local directory, and shows a
+     * progress bar.
+     */
     public static void prepare(CliSession session, Database db, TableName table) throws IOException {
         try (ProgressBar bar = new ProgressBar(session, "Proving")) {
             db.buildProofs(table, (done, total) -> {
@@ -82,20 +88,24 @@ public final class ProvedRead {
         }
     }
 
-    /** What was found. */
+    /** Returns the formatter of the result, which counts the rows read so far. */
     public StateRows rows() {
         return rows;
     }
 
-    /** The checked receipt of the last revision of a verified read, or null. */
+    /**
+     * Returns the verified receipt of the last revision that a {@code --verified} read returned, or null if there is
+     * none.
+     */
     public @Nullable ProvedReceipt receipt() {
         return receipt;
     }
 
     /**
-     * Hands each checked row to a visitor. The file of the evidence gets its name only when the answer is whole.
+     * Performs the read, and passes each verified row to a visitor. The proof file appears under its name only once the
+     * whole result is verified.
      *
-     * @throws IOException also if the answer is not proved
+     * @throws IOException if the read or its verification fails
      */
     public void run(StateRows.Visitor visitor) throws IOException {
         if (file == null) {
@@ -129,7 +139,10 @@ public final class ProvedRead {
         }
     }
 
-    /** Only committed entries have receipts. So a transaction can verify one key that it has read and not changed. */
+    /**
+     * Returns the committed database behind an open transaction, because only committed entries have receipts. Throws
+     * unless this is a {@code --verified} read of one key whose entry is the same inside and outside the transaction.
+     */
     private DatabaseProvider outsideOf(TransactionDatabaseProvider open) throws IOException {
         if (proved || question.kind() != StateQuestion.Kind.KEY || sequenceIn(open) != sequenceIn(open.outside())) {
             throw TransactionDatabase.refused();
@@ -137,7 +150,7 @@ public final class ProvedRead {
         return open.outside();
     }
 
-    /** The sequence of the key's entry, or a number that no entry has. */
+    /** Returns the sequence of the queried key's current entry, or {@code Long.MIN_VALUE} if the key is absent. */
     private long sequenceIn(DatabaseProvider provider) throws IOException {
         return provider.reading(db -> {
             Entry entry = db.now().get(question.table(), question.key(), EntryDetail.VALUE);
@@ -169,7 +182,7 @@ public final class ProvedRead {
         return CheckedDatabase.noted(session, read.verdict());
     }
 
-    /** Says on standard error what is proved, by whom, and what is not. */
+    /** Prints to standard error what is proved, which keys signed it, and what is not proved. */
     public void printSummary() throws IOException {
         Verdict found = Objects.requireNonNull(verdict, "the read has not ended");
         int shard = shards.size() == 1

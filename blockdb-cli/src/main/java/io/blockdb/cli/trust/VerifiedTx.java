@@ -20,7 +20,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** A transaction that notes its writes, and whose commit succeeds only with their proof. */
+/**
+ * A transaction with {@code --verified}. It records each write that it sends, and its commit succeeds only if the
+ * ledger proves those writes.
+ */
 record VerifiedTx(Tx plain, String id, CliSession session, CheckedDatabase checked, WriteCheck check) implements Tx {
     @Override
     public @Nullable Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException {
@@ -49,11 +52,14 @@ record VerifiedTx(Tx plain, String id, CliSession session, CheckedDatabase check
         return plain.lock(table, key, threads);
     }
 
-    /** Waits for the commit and its proof. The result is the place of the first new entry. */
+    /**
+     * Commits, and blocks until the commit is verified. The future holds the location of the first new entry, or null
+     * if the transaction added none.
+     */
     @Override
-    public CompletableFuture<@Nullable WriteResult> commit(List<Condition.Unchanged> rights, Executor answers)
-            throws IOException {
-        WriteResult unused = Task.await(plain.commit(rights, answers));
+    public CompletableFuture<@Nullable WriteResult> commit(
+            List<Condition.Unchanged> permissionChecks, Executor callbackExecutor) throws IOException {
+        WriteResult unused = Task.await(plain.commit(permissionChecks, callbackExecutor));
         ProvedCommit proved;
         try {
             proved = check.transaction(id).orElse(null);

@@ -30,7 +30,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options of a command that writes a batch or begins a transaction, and with {@code --verified} proves it. */
+/**
+ * The options of commands that write a batch or begin a transaction. With {@code --verified}, this class also verifies
+ * that the ledger contains the write.
+ */
 public final class VerifiedWrite {
     @Option(
             names = "--verified",
@@ -49,12 +52,12 @@ public final class VerifiedWrite {
     @Mixin
     private EndUserOption endUser;
 
-    /** The end user and the reference of the write. */
+    /** Returns the end user and the reference to record with the write. */
     public Author onBehalfOf() {
         return endUser.author();
     }
 
-    /** Whether the write is verified. */
+    /** Returns whether {@code --verified} is given. */
     public boolean asked() {
         if (!verified && !verifierKeys.isEmpty()) {
             throw new UsageException("--verifier-key needs --verified");
@@ -62,7 +65,10 @@ public final class VerifiedWrite {
         return verified;
     }
 
-    /** Writes a batch. If it is verified, the commit comes from the evidence, and the verdict is printed. */
+    /**
+     * Writes a batch. With {@code --verified}, also verifies the write and prints the verdict, and takes the returned
+     * commit from the proof.
+     */
     public Commit write(CliSession session, Database db, WriteBatch batch) throws IOException {
         batch.onBehalfOf(onBehalfOf());
         if (!asked()) {
@@ -75,10 +81,10 @@ public final class VerifiedWrite {
         writes.forEach(check::sent);
         requireKeys(session, db, checked, writes);
         String id = WriteCheck.newRequestId();
-        WriteResult hint = Task.await(store.write(batch.requestId(id), Runnable::run));
+        WriteResult unverified = Task.await(store.write(batch.requestId(id), Runnable::run));
         ProvedCommit proved;
         try {
-            proved = check.batch(id, ledger(hint), hint.commit().existing());
+            proved = check.batch(id, ledger(unverified), unverified.commit().existing());
         } catch (OutcomeUnknownException e) {
             throw CheckedDatabase.unproved(session, e);
         } catch (RefusedException e) {
@@ -88,7 +94,7 @@ public final class VerifiedWrite {
         return report(session, checked, proved).commit();
     }
 
-    /** Begins a transaction. If it is verified, its commit is checked, and prints the verdict. */
+    /** Begins a transaction. With {@code --verified}, its commit verifies the writes and prints the verdict. */
     public Tx begin(CliSession session, Database db) throws IOException {
         if (!asked()) {
             return Task.await(db.writable().begin(options(null)));
@@ -122,7 +128,11 @@ public final class VerifiedWrite {
         }
     }
 
-    /** @param writes none for a transaction, which may write to every ledger */
+    /**
+     * Throws unless a trusted key signs for every ledger that the writes go to.
+     *
+     * @param writes the batch's writes; empty for a transaction, which may write to any ledger
+     */
     private static void requireKeys(CliSession session, Database db, CheckedDatabase checked, List<Write> writes)
             throws IOException {
         TrustedDatabase trusted = checked.trusted();
@@ -149,9 +159,12 @@ public final class VerifiedWrite {
         }
     }
 
-    /** Prints the verdict of a write, and returns the place of its first new entry. */
+    /**
+     * Prints the verdict of a verified write. Returns the location of its first new entry, or of its first entry if all
+     * existed already.
+     */
     static WriteResult report(CliSession session, CheckedDatabase checked, ProvedCommit proved) throws IOException {
-        ProvedCommit.Place place = proved.entries().stream()
+        ProvedCommit.Place location = proved.entries().stream()
                 .filter(each -> !each.existing())
                 .findFirst()
                 .orElse(proved.entries().get(0));
@@ -159,16 +172,16 @@ public final class VerifiedWrite {
                 session,
                 checked,
                 (proved.existing() ? "The ledger had this already" : "The ledger has what was sent") + ", at sequence "
-                        + place.sequence() + " in block " + CountFormat.format(place.height()),
+                        + location.sequence() + " in block " + CountFormat.format(location.height()),
                 proved);
         Commit commit = new Commit(
-                place.sequence(),
+                location.sequence(),
                 proved.entries().size(),
-                place.height(),
-                place.blockHash(),
-                place.timestamp(),
+                location.height(),
+                location.blockHash(),
+                location.timestamp(),
                 proved.existing());
-        return new WriteResult(commit, place.ledger().toString(), proved.transaction());
+        return new WriteResult(commit, location.ledger().toString(), proved.transaction());
     }
 
     static void print(CliSession session, CheckedDatabase checked, String sentence, ProvedCommit proved)
@@ -181,7 +194,7 @@ public final class VerifiedWrite {
                 CheckedDatabase.noted(session, proved.verdict()));
     }
 
-    static @Nullable LedgerId ledger(WriteResult hint) {
-        return hint.ledger().matches("[0-9a-f]{32}") ? LedgerId.parse(hint.ledger()) : null;
+    static @Nullable LedgerId ledger(WriteResult unverified) {
+        return unverified.ledger().matches("[0-9a-f]{32}") ? LedgerId.parse(unverified.ledger()) : null;
     }
 }

@@ -34,12 +34,13 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * {@code verify --evidence}: runs an {@link EvidenceAudit} in a directory or on a server. It adds nothing to a ledger.
+ * Implements {@code verify --evidence}: reruns an evidence file's query in a directory or on a server, using
+ * {@link EvidenceAudit}, and reports the differences. It writes nothing to a ledger.
  *
- * @param page the hash of the page that was found around the data
+ * @param page the hash of the HTML page that encloses the file's data
  */
 record EvidenceCheck(String file, Evidence evidence, Hash page) {
-    /** Only shard 0 knows the principals. */
+    /** A shard paired with the principals of shard 0, the only shard that stores them. */
     private record Shard(BlockDb database, Principals principals) implements Replica {}
 
     static EvidenceCheck read(CliSession session, String file) throws IOException {
@@ -53,16 +54,23 @@ record EvidenceCheck(String file, Evidence evidence, Hash page) {
         }
     }
 
-    /** The file's checkpoints. The comparison says nothing about the file unless the ledgers continue them. */
+    /**
+     * Returns the file's checkpoints, for {@code verify} to compare with the ledgers. Rerunning the query proves
+     * nothing about the file unless the ledgers extend them.
+     */
     List<RootClaim> claims(List<VerifierKey> keys) {
         return evidence.parts().stream()
                 .map(part -> new RootClaim(file, part.beginning().head(), keys))
                 .toList();
     }
 
-    /** The report of a sound database, with a failure for each difference. */
+    /**
+     * Compares the evidence file with a database that has passed verification, and returns its report with one failure
+     * for each difference.
+     */
     VerifyReport addTo(VerifyReport report, RootCommand root, DatabaseProvider source) throws IOException {
-        // People read the page, and it can show anything beside true data.
+        // Check the HTML page too: it is what people read, and a modified page can show anything even if the data is
+        // genuine.
         if (!page.equals(evidence.parts().get(0).beginning().page())) {
             return withFindings(
                     report,
@@ -114,7 +122,10 @@ record EvidenceCheck(String file, Evidence evidence, Hash page) {
         return EvidenceAudit.of(evidence, stores, new RemotePeriods(server)::recording);
     }
 
-    /** Opens the shards that are not open yet, and compares. The records of a follower may lie in any of them. */
+    /**
+     * Opens the remaining shards recursively, and then runs the comparison. All must be open at once, because a
+     * connector's records may be in any shard.
+     */
     private AuditFindings inDirectory(ShardDirectories directories, int shards, List<BlockDb> open) throws IOException {
         if (open.size() == shards) {
             return EvidenceAudit.of(

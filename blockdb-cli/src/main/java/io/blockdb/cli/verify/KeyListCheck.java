@@ -14,9 +14,15 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Applies the ends of a key list to the kept checkpoints of {@code verify}. The engine knows only plain keys. */
+/**
+ * Checks the checkpoints that {@code verify} was given against a key list, which limits each retired key to its last
+ * valid block. The engine's own verification supports only plain keys.
+ */
 record KeyListCheck(LedgerRoots roots) implements RetiredKeyPolicy {
-    /** The report of a sound ledger, with a failure for each checkpoint that the list refuses. */
+    /**
+     * Takes the report of a ledger that has passed verification, and returns it with one failure for each checkpoint
+     * that the key list rejects.
+     */
     VerifyReport addTo(VerifyReport report, KeyList list, List<RootClaim> claims) throws IOException {
         Keyring keyring = list.keyring(1).forThePast(this);
         List<VerifyReport.Failure> failures = new ArrayList<>();
@@ -59,6 +65,7 @@ record KeyListCheck(LedgerRoots roots) implements RetiredKeyPolicy {
 
     @Override
     public void unproved(Checkpoint checkpoint, String reason) {
-        // Only its extension lines can be unproved here, and verify does not use them.
+        // Ignore this: leadsTo never returns false, so only a checkpoint's extension lines can be unproved, and verify
+        // does not use them.
     }
 }

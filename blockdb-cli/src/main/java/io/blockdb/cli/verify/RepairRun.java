@@ -25,10 +25,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code verify --repair}: repairs the damage that was found, reports what was done and what is lost, and verifies
- * again.
+ * Implements {@code verify --repair}: repairs the corruption that verification found, reports what was repaired and
+ * what is lost, and verifies again.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 final class RepairRun {
     private static final int KEYS_SHOWN = 20;
@@ -46,7 +46,11 @@ final class RepairRun {
     private final @Nullable Path copy;
     private final OutputFormat format;
 
-    /** @param copy the directory to take blocks from, or null */
+    /**
+     * Creates a repair of the command's data directory.
+     *
+     * @param copy the backup or copy of that directory from which to recover blocks, or null
+     */
     RepairRun(RootCommand root, @Nullable Path copy, OutputFormat format) {
         this.root = root;
         this.session = root.session();
@@ -61,10 +65,10 @@ final class RepairRun {
     }
 
     /**
-     * Repairs, and verifies again.
+     * Repairs the database and, if there was corruption, verifies it again.
      *
-     * @param found what verifying found
-     * @param show shows the damage that is left
+     * @param found the report of the first verification
+     * @param show prints the corruption that remains after the repair
      * @return an {@link ExitCode}
      */
     int run(VerifyReport found, VerifyStep again, Consumer<VerifyReport> show) throws IOException {

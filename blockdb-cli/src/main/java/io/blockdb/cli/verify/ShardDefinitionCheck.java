@@ -14,7 +14,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Compares the definitions of the shards in a directory. Its replicas may end at different moments, which is no damage.
+ * Checks that all shards in a directory agree on their definitions, such as tables, constraints and indexes. The
+ * replicas may end at different points in time, so a difference that lag can explain is not reported as corruption.
  */
 final class ShardDefinitionCheck {
     private ShardDefinitionCheck() {}
@@ -26,7 +27,7 @@ final class ShardDefinitionCheck {
         try (BlockDb first = shards.open(0)) {
             for (int shard : held.subList(1, held.size())) {
                 try (BlockDb other = shards.open(shard)) {
-                    if (other.shard().layout() != null) { // A replica that is being copied may still be empty.
+                    if (other.shard().layout() != null) { // A replica being copied may still be empty.
                         compare(first, shard, other, found, notes);
                     }
                 }
@@ -60,14 +61,17 @@ final class ShardDefinitionCheck {
         return ledger.shard().open(ledger.snapshot()).stream().anyMatch(part -> read.conflictsWith(part.keys()));
     }
 
-    /** Whether the block of a ledger's last change needs an entry that the other ledger has not reached. */
+    /**
+     * Returns whether lag in {@code other} may explain a difference: the latest change of a definition in
+     * {@code ledger} depends on an entry that {@code other} does not have yet.
+     */
     private static boolean mayBeAhead(Definition.Id id, BlockDb ledger, BlockDb other) throws IOException {
         long sequence = ledger.snapshot().newestSequence(id.kind().table(), id.key());
         if (sequence < 0) {
             return false;
         }
         if (ledger.shard().transactionOf(sequence) == null) {
-            return id.kind() == Definition.Kind.PROVED; // A root hides the change.
+            return id.kind() == Definition.Kind.PROVED; // A later root entry can hide the transaction.
         }
         Snapshot changed = ledger.snapshotAtSequence(sequence + 1);
         return ledger.shard().dependencies(sequence, changed).stream()

@@ -48,7 +48,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code verify}: recomputes everything from the bytes on disk. */
+/**
+ * The {@code verify} command, which detects corruption by recomputing every hash from the bytes on disk, and optionally
+ * repairs it.
+ */
 @Command(
         name = "verify",
         description = "Check the ledger and index for corruption.",
@@ -80,7 +83,7 @@ import picocli.CommandLine.Option;
         })
 public final class VerifyCommand extends SentenceCommand {
     private static final int FAILURES_SHOWN = 20;
-    /** Signed notes are never longer. */
+    /** The maximum size of a checkpoint file in bytes. No signed note is longer. */
     private static final long CHECKPOINT_LENGTH_MAX = 1 << 20;
 
     @Option(
@@ -184,8 +187,8 @@ public final class VerifyCommand extends SentenceCommand {
         if (list != null && report.valid()) {
             report = new KeyListCheck(new LedgerRoots(root(), database())).addTo(report, list, scope.claims());
         }
-        boolean sound = report.valid();
-        if (evidenceCheck != null && sound) {
+        boolean intact = report.valid();
+        if (evidenceCheck != null && intact) {
             report = evidenceCheck.addTo(report, root(), database());
         }
         boolean valid = report.valid();
@@ -193,7 +196,7 @@ public final class VerifyCommand extends SentenceCommand {
             VerifyFields.write(report, found.shards(), scope, out());
         } else {
             if (report.valid()) {
-                succeed(report, scope);
+                printSuccess(report, scope);
             }
             for (ShardReport shard : found.shards()) {
                 out().line("  " + Text.printable(ShardReport.name(shard.shard(), shard.nodeId())) + ": "
@@ -201,7 +204,7 @@ public final class VerifyCommand extends SentenceCommand {
             }
         }
         out().flush();
-        if (!sound) {
+        if (!intact) {
             printReport(report);
         } else if (!valid) {
             messages()
@@ -228,7 +231,10 @@ public final class VerifyCommand extends SentenceCommand {
         }
     }
 
-    /** Adds what the user probably meant. Other commands take the public key as {@code --key}. */
+    /**
+     * Returns the usage error for a table or key that does not exist, with a hint at the likely mistake: a misspelt
+     * table, or a public key passed as {@code --key}, as other commands expect.
+     */
     private UsageException nothingVerified(VerifyScope scope, String message) throws IOException {
         if (key != null) {
             return new UsageException(
@@ -238,8 +244,8 @@ public final class VerifyCommand extends SentenceCommand {
         return new UsageException(message + database().reading(db -> UnknownTable.suggestion(db, name)));
     }
 
-    /** Prints the result, and what was not checked. */
-    private void succeed(VerifyReport report, VerifyScope scope) throws IOException {
+    /** Prints the success message, the counts, and what was not checked. */
+    private void printSuccess(VerifyReport report, VerifyScope scope) throws IOException {
         String good = session().style().good("✓");
         out().line(good
                 + (scope.isWhole()
@@ -304,7 +310,10 @@ public final class VerifyCommand extends SentenceCommand {
         }
     }
 
-    /** Prints that verifying has begun. Prints nothing if there is no database, or nothing to verify. */
+    /**
+     * Prints the "Verifying" line once, in table format only. It is deferred until verification makes progress, so that
+     * it does not precede an error about a missing database, table or key.
+     */
     private void announce() {
         if (announced) {
             return;
@@ -427,12 +436,15 @@ public final class VerifyCommand extends SentenceCommand {
         return run("Verifying", progress -> database().verify(scope, progress));
     }
 
-    /** Verifies one ledger. */
+    /** Verifies one ledger, and reports its progress. */
     private interface Check {
         VerifyReport with(VerifyProgress progress) throws IOException;
     }
 
-    /** Verifies and returns the report. Damage that prevents the engine from verifying is reported the same way. */
+    /**
+     * Runs a verification with a progress bar, and returns its report. Corruption that prevents the verification from
+     * running is also returned as a failure in a report.
+     */
     private VerifyReport run(String title, Check check) throws IOException {
         try (ProgressBar bar = new ProgressBar(session(), title)) {
             long begin = System.nanoTime();

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The JSON of a verification. */
+/** Formats the report of the {@code verify} command as JSON. */
 final class VerifyFields {
     private static final List<Column> COLUMNS = List.of(
             Column.flag("blockchain_valid", ""),
@@ -37,7 +37,11 @@ final class VerifyFields {
 
     private VerifyFields() {}
 
-    /** @param scope the requested scope; the output lists what it leaves out */
+    /**
+     * Writes a verification report as one JSON object.
+     *
+     * @param scope the requested scope; the output lists what it leaves unchecked
+     */
     static void write(VerifyReport report, List<ShardReport> shards, VerifyScope scope, Output out) throws IOException {
         List<Column> columns = new ArrayList<>(COLUMNS);
         List<@Nullable Object> cells = new ArrayList<>(counts(report));
@@ -69,7 +73,7 @@ final class VerifyFields {
         }
     }
 
-    /** The cells of {@link #COLUMNS}. */
+    /** Returns a report's values for {@link #COLUMNS}. */
     private static List<Object> counts(VerifyReport report) {
         return List.of(
                 report.valid(),

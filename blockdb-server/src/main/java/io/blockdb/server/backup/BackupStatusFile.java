@@ -21,8 +21,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The file {@code BACKUP_STATUS}, in which a server process records three facts about the continuous backup for the
  * next process: up to when the backup was complete, whether the final upload is still owed, and how long another
- * process's lease has been observed. An outdated file errs on the safe side, so a failure to write it is only logged. A
- * corrupt file is treated as left by a crash, with an unknown lag.
+ * process's lease has been observed. A failure to write the file is only logged. An outdated file errs on the safe
+ * side, except that it may not show an owed upload until this process's first successful write. A corrupt file is
+ * treated as left by a crash, with an unknown lag.
  *
  * <p>Thread-safe.
  */

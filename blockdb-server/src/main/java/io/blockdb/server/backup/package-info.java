@@ -24,9 +24,9 @@
  *       through {@code BucketWriter}. There is no queue, because the ledger is the queue. {@code BackupLag} bounds the
  *       age of the writes that are not uploaded yet.
  *   <li><b>Stop.</b> A stopping server exits with 0 only once the backup has its acknowledged writes, or a running
- *       member has taken over that obligation ({@code BackupShutdown}). {@code FinalUpload} uploads them, from the
- *       {@code OwnReplicas} if there is no quorum. A cluster releases the lease only when the stop ends its majority,
- *       unless a member runs a release without tokens.
+ *       member has taken over that obligation ({@code BackupShutdown}). A member that was removed from its cluster owes
+ *       nothing. {@code FinalUpload} uploads the writes, from the {@code OwnReplicas} if there is no quorum. A cluster
+ *       releases the lease only when the stop ends its majority, unless a member runs a release without tokens.
  * </ol>
  * <h2>After a crash</h2>
  * <ul>
@@ -42,8 +42,9 @@
  * <h2>Invariants</h2>
  * <ul>
  *   <li>If all members have exited with 0, the backup has every acknowledged write ({@code BackupShutdown}).
- *   <li>A clone of a server's disk writes nothing while the original renews its lease, or once it has seen two renewals
- *       ({@code WriterLease}, {@code NodeBackupHost#cloneDetected}).
+ *   <li>A clone of a server's disk writes nothing to the backup while the original renews its lease. Once the clone has
+ *       seen two renewals, it takes over only if an operator allows that ({@code WriterLease},
+ *       {@code NodeBackupHost#cloneDetected}).
  *   <li>A backup that must exist is never begun anew in an empty bucket, which may be an unmounted disk
  *       ({@code NodeBackupHost#beforeNewBackup}).
  *   <li>Background erasure pauses while an expected backup has not been compared, or has blocks that the database lacks

@@ -19,9 +19,9 @@
  *   <li><b>Upload steps</b> ({@code BucketWriter}), each before its values. An ordinary restore ignores the steps after
  *       the newest point. After a crash, the next writer compares those steps with its ledgers, adopts them, and
  *       uploads any missing values.
- *   <li><b>Write a restore point.</b> This is the commit point. If a value was erased after the snapshot was taken, the
- *       point is deferred to a later snapshot that includes the erasure entry. After a failed request, the writer reads
- *       the bucket to learn the outcome.
+ *   <li><b>Write a restore point.</b> This is the commit point. If a step lacks a value because it was erased after the
+ *       snapshot was taken, the point is deferred to a later snapshot that includes the erasure entry. After a failed
+ *       request, the writer reads the bucket to learn the outcome.
  *   <li><b>Erase</b> ({@code BucketEraser}). For the erasure entries that the point covers, write the next generation
  *       of each affected values object, and delete all versions of the older ones. A later point records the
  *       completion. After a crash, the next writer reads the unfinished erasures from the ledgers, and repeats them,
@@ -41,15 +41,16 @@
  * <ul>
  *   <li>The writer extends a backup only if its ledgers contain the backup's blocks
  *       ({@code SourceLedgers#requireOurs}). It verifies each block before uploading it ({@code SourceLedgers#read}).
- *   <li>The newest restore point has an erasure entry for every value that the backup lacks ({@code BucketWriter#copy},
- *       {@code BucketWriter#preparePack}). The exception is an unreadable values object, which the eraser deletes and a
- *       repair replaces.
+ *   <li>The newest restore point has an erasure entry for every value that is missing from the steps and pack files
+ *       that it covers ({@code BucketWriter#copy}, {@code BucketWriter#preparePack}). The exception is an unreadable
+ *       values object, which the eraser deletes and a repair replaces.
  *   <li>An erasure is reported as complete only after every version with the value has been deleted
  *       ({@code BucketWriter#finish}). A former writer's late request can bring the value back, so a new writer
  *       searches for such objects ({@code BucketCleaner#deleteLateValues}, {@code PackStore#checkValues}).
  *   <li>The cleaner deletes a packed object only if no pack file is known to be corrupt, and the replacing one was
  *       compared with the ledgers in the last five minutes ({@code PackStore#canReplace}).
- *   <li>No data is written into the mount point of an unmounted backup disk ({@code BucketObjects#whileBackupExists}).
+ *   <li>Once a backup exists, its writer puts no data into the empty mount point if the backup's disk is unmounted
+ *       ({@code BucketObjects#whileBackupExists}).
  * </ul>
  * <h2>Threads and tests</h2>
  * One thread uploads. A second one, the maintenance thread, runs {@code BucketMaintainer} for erasing, packing and

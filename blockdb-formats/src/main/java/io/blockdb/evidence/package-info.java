@@ -1,17 +1,19 @@
 /**
  * Writes and checks evidence files, for the server and the command line. An evidence file is one HTML page with record
  * histories or a query result and their proofs, which an auditor checks offline. It has one <i>part</i> for each
- * ledger. Package {@code client.trust} applies the same trust model to live reads and writes. See
- * docs/internals/proof-files.md and docs/internals/evidence-questions.md for the format, and
- * docs/internals/decisions/verdict.md for rejected alternatives. This package is not API.
+ * shard's ledger, except that a single key's history needs only the part of that key's shard. Package
+ * {@code client.trust} applies the same trust model to live reads and writes. See docs/internals/proof-files.md and
+ * docs/internals/evidence-questions.md for the format, and docs/internals/decisions/verdict.md for rejected
+ * alternatives. This package is not API.
  *
  * <h2>What is proved, signed and assumed</h2>
  *
  * <ul>
  *   <li><b>Proved</b> by hashes under a signed checkpoint: each entry is in the ledger (an inclusion proof), and one
  *       checkpoint extends another (a consistency proof). State proofs show a key's newest entry. A table's cumulative
- *       entry counts (<i>totals</i>) or Merkle roots at both ends of a period show that no write is missing. Roots and
- *       totals are ledger entries: a signer can write false ones, but the verify command recomputes them.
+ *       entry counts at both ends of a period, from its <i>totals</i> or from the entries with its Merkle roots, show
+ *       that no write is missing. Roots and totals are ledger entries: a signer can write false ones, but the verify
+ *       command recomputes them.
  *   <li><b>Only signed</b>: the count of a period's writes, which each signer computes itself
  *       ({@code db.state.EntryCounter}), and the confirmation that a table is unchanged since its root. Only the
  *       <i>seal</i>, one member's signature over a part, vouches for the filtering, the author names, the creation

@@ -19,6 +19,11 @@
  *
  * <p>An invalid proof fails the call. What a valid proof leaves unproved is collected by {@code Findings}, and returned
  * as the caveats of a {@link io.blockdb.client.Verdict}.
+ *
+ * <p>This package starts no threads. {@code TrustedDatabase} is thread-safe and shared by all calls, while each read or
+ * write check is for one call and is not thread-safe. {@code ProvedReadsTest} reads from a real server and from one
+ * that lies with its signatures, {@code VerifiedCallsTest} covers verified reads and writes, and
+ * {@code TrustedLedgerTest} covers forks and stale checkpoints.
  */
 @NullMarked
 package io.blockdb.client.trust;

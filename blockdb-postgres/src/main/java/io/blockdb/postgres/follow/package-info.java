@@ -7,9 +7,10 @@
  * placeholders for unknown values, no entry shows a row that never existed.
  *
  * <p><b>Terms.</b> The <i>position</i> is the LSN up to which the ledger has all commits. A <i>part</i> is as much of a
- * transaction as fits into one batch. A table is <i>in doubt</i> while its records may differ from its rows: during its
- * initial load, and after a migration or a recording gap. Its records are then <i>stale</i> until they are known to be
- * <i>fresh</i> again. The <i>watermark</i> is the source time up to which all changes are recorded.
+ * transaction as fits into one batch. A table is <i>in doubt</i> while its records may differ from its rows, for
+ * example during its initial load, or after a migration, a recording gap or a change with unknown values. Its records
+ * are then <i>stale</i> until they are known to be <i>fresh</i> again. The <i>watermark</i> is the source time up to
+ * which all changes are recorded.
  *
  * <h2>Steps and crash recovery</h2>
  *
@@ -41,30 +42,32 @@
  *
  * <h2>Invariants</h2>
  * <ol>
- *   <li><b>Each change is recorded exactly once.</b> Each batch of changes is conditional on the previous position
- *       ({@code LedgerWriter}), and the slot is confirmed only up to a position that BlockDB has acknowledged. A
- *       restart needs only the ledger and the slot ({@code
- *       FollowIT#randomChangesArriveExactlyOnceWhileEachProgramIsKilled}).
+ *   <li><b>Each change is applied exactly once.</b> Several changes of a key within one part become their net effect
+ *       ({@code NetEffect}). Each batch of changes is conditional on the previous position ({@code LedgerWriter}), and
+ *       the slot is confirmed only up to a position that BlockDB has acknowledged. A restart needs only the ledger and
+ *       the slot ({@code FollowIT#randomChangesArriveExactlyOnceWhileEachProgramIsKilled}).
  *   <li><b>Changes are routed by OID,</b> never by name, so a rename loses none ({@code MigrationWatcher#nameOf}).
  *   <li><b>A migration is detected before any later change of its table is written</b>
  *       ({@code MigrationWatcher#awaitVisible}, {@code FollowHistoryTest#aChangeWaitsUntilQueriesSeeItsMigration}).
  *   <li><b>Unless its table is in doubt, each record equals its row at the position,</b> except that it may lack
- *       appended columns that are null ({@code SourceDefinition#isContinuedBy}). Erased rows and outbox events are
- *       exempt. {@code FollowCheck} compares all rows with their records, after it has run steps 1 to 3 for pending
- *       changes against a {@code LedgerOverlay} in memory.
+ *       appended columns that are null ({@code SourceDefinition#isContinuedBy}). Erased rows, outbox events, excluded
+ *       or hashed columns, and records that another client has written are exempt. {@code FollowCheck} compares all
+ *       rows with their records, after it has run steps 1 to 3 for pending changes against a {@code LedgerOverlay} in
+ *       memory.
  *   <li><b>In a table in doubt, only fresh records are trusted</b> ({@code Freshness}). No TOAST value is carried over
- *       from a stale record. An update or delete of a stale record is marked, unless the WAL has the whole old row
- *       ({@code PreviousVersionCheck#ofOldRow}).
+ *       from a stale record. An update or delete of a stale record is marked, unless the WAL has the whole old row, or
+ *       the record is erased ({@code PreviousVersionCheck#ofOldRow}).
  *   <li><b>A chunk never overwrites a change.</b> It is applied only after the stream has passed its marker, and only
  *       to stale keys and unknown values ({@code TableRepair#apply}).
  *   <li><b>A comparison ends only when no record is stale or has unknown values</b> ({@code TableRepair#step}), apart
- *       from events whose rows have left their outbox. A new cause of doubt, like a restart, makes all records stale
- *       again.
+ *       from events whose rows have left their outbox, or when the table was dropped. A new cause of doubt, like a
+ *       restart, makes all records stale again.
  *   <li><b>An erased value does not come back.</b> Each write is conditional on the record that it replaces
  *       ({@code RowWrite#resolve}). A comparison that could meet an erased row under a new key halts, for that table
  *       only ({@code FollowRowsTest#rewrittenKeysDoNotBringAnErasedValueBack}).
  *   <li><b>No outbox insert in the stream is dropped.</b> If its key already has a record, it gets the next free
- *       derived key ({@code PreviousVersionCheck#freeEventKey}, {@code FollowEventsTest}).
+ *       derived key ({@code PreviousVersionCheck#freeEventKey}, {@code FollowEventsTest}). The exception, as in any
+ *       table, is a row without a usable key, which causes a recording gap ({@code SourceTransaction#skip}).
  *   <li><b>No attribution is dropped or moved to another user.</b> All messages of a transaction determine its author
  *       ({@code TransactionAuthor}), and its transaction records keep them ({@code PartClaims},
  *       {@code FollowAuthorsTest}).

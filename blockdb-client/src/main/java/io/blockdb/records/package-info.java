@@ -20,8 +20,9 @@
  *       delivery stops until a newer backup is restored or the operator accepts the loss. The gap's key is
  *       deterministic, so repeating this step after a crash records the loss once.
  *   <li><b>Write.</b> {@code Markers} writes each row as one batch, which ends with a deduplication <i>marker</i>: a
- *       put of the row's id, on the condition that this key is absent. After a crash, the ledger has the whole batch or
- *       none of it. The row is sent again, and counts as delivered if its marker exists.
+ *       put of the row's id, on the condition that this key is absent. A delete of a record that the ledger lacks is
+ *       only noted in the marker. After a crash, the ledger has the whole batch or none of it. The row is sent again,
+ *       and counts as delivered if its marker exists.
  *   <li><b>Sync.</b> {@code Backend#sync} makes the markers durable, and with them their batches. If BlockDB lost an
  *       acknowledged batch in a crash before this step, the attempt fails, and the row is still in the outbox to be
  *       sent again.
@@ -38,8 +39,8 @@
  * <p>The Hibernate library reads each written SQL row before and after its transaction's changes, and adds the new
  * state with hashes of the old. A large transaction becomes several outbox rows. Before step 4, {@code RowComparison}
  * compares the hashes with the ledger's record. If they differ, the batch also gets a recording gap, and a warning in
- * the reference of its end user. A missing record causes no gap before the initial load. These writes are conditional
- * on the compared versions, and every attempt compares again.
+ * the reference of its end user. Until the table's initial load has finished, a missing record normally causes only the
+ * warning. These writes are conditional on the compared versions, and every attempt compares again.
  *
  * <h2>Invariants</h2>
  * <ul>

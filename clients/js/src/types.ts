@@ -1,22 +1,25 @@
-// The types that several files share. The other files are plain JavaScript, so the server's pages load them without a build.
+// The client's shared type declarations. All other source files are plain JavaScript, so that the server's web pages
+// can load them without a build step.
 
 import type { Entry } from "./entry.js";
 import type { Verdict } from "./verdict.js";
 
 export interface Options extends HttpOptions, TrustOptions {
   /**
-   * Proves each `get`, `history` and `scan` with a proof of state that has all of this client's writes. Other reads throw.
-   * It needs `keys`, and tables that are proved.
+   * Verifies each `get`, `history` and `scan` with a state proof that includes all of this client's writes. Other kinds
+   * of read throw. Requires `keys`, and tables with state proofs enabled.
    */
   proved?: boolean;
   /**
-   * With `proved`: a `get` does not wait for the table's next root. The client proves the same, but the entry's `proof` may be a
-   * receipt, or a page about an earlier state. So it does not show others that the entry is the newest.
+   * With `proved`: lets `get` return without waiting for the table's next signed root. The client's own guarantee is
+   * the same, but the entry's `proof` may be a receipt, or a state proof of an earlier state. Such a proof does not
+   * show a third party that the entry is the newest.
    */
   fastGet?: boolean;
   /**
-   * Gets a sentence whenever a historical read may lack something: records that have expired since, or changes in a break. What
-   * it throws is only logged. By default, `console.warn` gets each sentence once.
+   * Called with a warning whenever a historical read may be incomplete, because records have since expired or changes
+   * fell into a recording gap. Exceptions from it are only logged. By default, each distinct warning goes to
+   * `console.warn` once.
    */
   onWarning?: (warning: string) => void;
 }
@@ -24,125 +27,156 @@ export interface Options extends HttpOptions, TrustOptions {
 export interface HttpOptions {
   /** An API token, or a function that is called before each attempt and may return a renewed one. */
   token?: string | (() => string | Promise<string>);
-  /** The name and the password of a principal, instead of a token. */
+  /** The name and password of a principal (user or service account), as an alternative to `token`. */
   login?: { username: string; password: string };
-  /** Sends the requests instead of the global `fetch`, for example with certificates of your own. */
+  /** A replacement for the global `fetch`, for example one that uses your own TLS certificates. */
   fetch?: (url: string, init: RequestInit) => Promise<Response>;
-  /** How many milliseconds one attempt may take. Default: 15,000. */
+  /** The timeout of one attempt, in milliseconds. Default: 15,000. */
   timeout?: number;
-  /** No attempt starts later than this many milliseconds after the first one. Default: 60,000. */
+  /** How long to keep retrying, in milliseconds: no attempt starts later than this after the first. Default: 60,000. */
   retryFor?: number;
-  /** A longer answer is refused. Default: 64 MiB. */
+  /** The maximum size of a response body in bytes. A larger response is rejected. Default: 64 MiB. */
   maxAnswerBytes?: number;
 }
 
 export interface CallOptions {
-  /** Ends the call with the signal's reason. A write that may have arrived ends with an `OutcomeUnknownError`. */
+  /**
+   * Aborts the call, which then rejects with the signal's reason. A write that may have reached the server rejects with
+   * an `OutcomeUnknownError` instead.
+   */
   signal?: AbortSignal;
 }
 
 export interface VerifiedOptions extends CallOptions {
-  /** The call fills it in with the keys that have signed its answer, and with what is not proved. It implies `verify`. */
+  /**
+   * An output parameter that the call fills with the keys that signed its result, and with what is not proved. Implies
+   * `verify`.
+   */
   verdict?: Verdict;
 }
 
 export type Query = Record<string, string | number | boolean | Uint8Array | undefined>;
 
 export interface RequestOptions extends CallOptions {
-  /** Default: "POST" with a body, else "GET". */
+  /** The HTTP method. Default: "POST" if there is a body, and otherwise "GET". */
   method?: string;
-  /** Parameters that are `undefined` or `false` are left out. Bytes are sent in base64. */
+  /** The query parameters. Those that are `undefined` or `false` are omitted, and bytes are sent in base64. */
   query?: Query;
-  /** A `Blob` is sent as it is, and any other object as JSON. */
+  /** The request body. A `Blob` is sent unchanged, and any other object as JSON. */
   body?: object;
   headers?: Record<string, string>;
-  /** Replaces the client's `timeout`. */
+  /** Overrides the client's `timeout` for this request, in milliseconds. */
   timeout?: number;
-  /** Replaces the client's `retryFor`. With 0 there is one attempt. */
+  /** Overrides the client's `retryFor` for this request, in milliseconds. 0 disables retries. */
   retryFor?: number;
 }
 
 export interface Call extends RequestOptions {
-  /** Below /api/v1/, unless it begins with a slash. */
+  /** The request path, relative to /api/v1/ unless it begins with a slash. */
   path: string;
-  /** Whether the call writes, and if so, whether it may arrive twice. */
+  /**
+   * Set if the call writes: "repeatable" if it is idempotent, or "once" if it must not be resent after it may have
+   * arrived.
+   */
   write?: "repeatable" | "once";
   requestId?: string;
 }
 
-/** A key or a value. A string stands for its UTF-8. */
+/** A key or a value. A string is encoded in UTF-8. */
 export type Bytes = string | Uint8Array;
 
-/** A value. A plain object stands for its JSON, in which a `bigint` or a `JsonNumber` keeps all its digits. */
+/**
+ * A value to write. A plain object is serialised as JSON, in which a `bigint` or a `JsonNumber` keeps all its digits.
+ */
 export type Value = Bytes | object;
 
-/** What the client has checked to prove an entry. */
+/** The proof with which the client verified an entry. */
 export interface Proof {
-  /** The receipt as JSON. Anybody can check it with the public key. */
+  /** The receipt (inclusion proof) as JSON. Anyone can verify it with the public key. */
   receipt?: string;
   /**
-   * In the mode `proved`, instead of a receipt: the page of the proof of state that has the entry, as JSON. With `fastGet`, it
-   * is the page of the table's last root, and a newer entry has a receipt. `stateProof` always gives a page.
+   * With the option `proved`, instead of a receipt: the page of the state proof that contains the entry, as JSON. With
+   * `fastGet`, the page belongs to the table's last root, and an entry newer than that root has a receipt instead.
+   * `stateProof` always returns a page.
    */
   state?: string;
-  /** How many of your signers have signed it. */
+  /** The number of trusted signers that signed the proof's checkpoint. */
   signers: number;
-  /** Of an erased entry: its proved entry in `_erasures`. Only auditors get its value, which has the reason. */
+  /**
+   * For an erased entry: the verified entry in `_erasures` that records the erasure. Only auditors receive its value,
+   * which contains the reason.
+   */
   erasure?: Entry;
 }
 
-/** An entry that a watch delivers. */
+/** An entry from the change stream of `watch`. */
 export interface Change extends Entry {
-  /** Give it to `watch` as `after` to continue behind this entry, also in another process. */
+  /**
+   * The entry's position in the stream. Pass it to `watch` as `after` to resume after this entry, even in another
+   * process.
+   */
   readonly eventId: string;
-  /** Whether this watch delivers no later entry of the same batch. It is the server's word, and undefined if it gave none. */
+  /**
+   * Whether this is the last entry of its batch that this watch delivers. The server asserts this without proof.
+   * Undefined if the server did not report it.
+   */
   readonly batchEnd?: boolean | undefined;
 }
 
-/** An earlier state: the height of a block, a time, a date such as "2026-06-30", or with shards a cut such as "12.40.7". */
+/**
+ * A point in time: a block height, a time, a date such as "2026-06-30", or a cross-shard snapshot such as "12.40.7".
+ */
 export type At = number | Date | string;
 
 export interface ReadOptions extends VerifiedOptions {
-  /** Default: "default". */
+  /** The table to read. Default: "default". */
   table?: string;
-  /** Whether each entry must be proved. Default: whether the client has keys. */
+  /** Whether to verify a proof for each entry. Default: true if the client has `keys`. */
   verify?: boolean;
 }
 
 export interface GetOptions extends ReadOptions {
   at?: At;
-  /** Whether to show the entries that have expired since `at`. A verified read then needs a time or a date as `at`. */
+  /**
+   * Whether to include the entries that have expired since `at`. A verified read then requires `at` to be a time or a
+   * date.
+   */
   sinceExpired?: boolean;
 }
 
 export interface AgedGetOptions extends GetOptions {
-  /** A proved get may miss the writes of so many milliseconds, also its client's. Then it seldom waits for a new root. */
+  /**
+   * The staleness that a get with the option `proved` tolerates, in milliseconds. The get may miss writes this recent,
+   * including this client's own, but seldom has to wait for the table's next root.
+   */
   maxAge?: number;
 }
 
 export interface ListOptions extends ReadOptions {
-  /** How many entries one request brings, at most 1,000. */
+  /** The number of entries to fetch per request, at most 1,000. */
   pageSize?: number;
 }
 
 export interface HistoryOptions extends ListOptions, GetOptions {
-  /** The newest revision comes first. In the mode `proved`, the client holds the whole history in memory for that. */
+  /**
+   * Returns the newest revision first. With the option `proved`, the client must then hold the whole history in memory.
+   */
   reverse?: boolean;
-  /** Each shard has system tables of its own, and this chooses among them. Default: shard 0. */
+  /** The shard to read a system table from, since each shard has its own system tables. Default: shard 0. */
   ledgerId?: string;
 }
 
 export interface Range {
   prefix?: Bytes;
-  /** The first key. */
+  /** The start of the key range, inclusive. */
   from?: Bytes;
-  /** The key behind the last one. */
+  /** The end of the key range, exclusive. */
   to?: Bytes;
 }
 
 export interface ScanOptions extends ListOptions, GetOptions, Range {
   reverse?: boolean;
-  /** Asks for the author and the time of entries that are not verified. */
+  /** Also fetches each entry's author and timestamp in an unverified read. */
   authors?: boolean;
 }
 
@@ -151,9 +185,9 @@ export interface FindOptions extends ListOptions, GetOptions, Pick<ScanOptions, 
   where?: string;
   /** Fields to sort by, such as "date:desc". */
   order?: string;
-  /** How many entries the server may read before it gives up. */
+  /** The maximum number of entries that the server may examine before it aborts the query. */
   scanLimit?: number;
-  /** Is told with each page what the server says that it could not read. */
+  /** Called for each page with the fields that the server reports as missing or unreadable in some entries. */
   onGaps?: (gaps: Gap[]) => void;
 }
 
@@ -166,17 +200,20 @@ export interface GroupOptions extends Omit<FindOptions, "order" | "authors"> {
 
 export interface Group {
   count: number;
-  /** By names such as "sum(total)". Numbers are strings with all their digits. */
+  /** The group's values by name, such as "sum(total)". Numbers are strings, so that they keep their full precision. */
   values: Record<string, string | boolean | null>;
-  /** A warning, if a sum may mix currencies: up to five values of each currency field that has several. */
+  /** Present if a sum may mix currencies: up to five values of each currency field that has more than one. */
   mixedCurrencies?: Record<string, string[]>;
 }
 
-/** What `search` does. The texts are those of `find` and `groups`. */
+/** The options of `search`. They have the same syntax as in `find` and `groups`. */
 export type SearchOptions = Pick<FindOptions, "where" | "order"> &
   Pick<GroupOptions, "groupBy" | "sum" | "min" | "max">;
 
-/** In how many entries a field was missing or null, and in how many it had another type or form. */
+/**
+ * A field that a query could not use in some entries. `missing` counts the entries in which it is absent or null, and
+ * `unreadable` those in which it has another type or format.
+ */
 export interface Gap {
   field: string;
   missing: number;
@@ -184,7 +221,7 @@ export interface Gap {
 }
 
 export interface SearchResult<E> {
-  /** All that meet the condition, in the order that was asked for, and then by key. */
+  /** All entries that meet the condition, sorted by the requested order and then by key. */
   entries: E[];
   groups: Group[];
   gaps: Gap[];
@@ -193,85 +230,96 @@ export interface SearchResult<E> {
 export type ChangeKind = "added" | "changed" | "deleted" | "expired" | "erased";
 
 export interface DiffOptions extends ListOptions {
-  /** Default: before the first entry. A date is its end in UTC. */
+  /** The start of the period. A date means the end of that day in UTC. Default: before the first entry. */
   from?: At;
-  /** Default: the present. */
+  /** The end of the period. Default: now. */
   to?: At;
   prefix?: Bytes;
   fromKey?: Bytes;
-  /** The key behind the last one. */
+  /** The end of the key range, exclusive. */
   toKey?: Bytes;
-  /** Only records with an event of these kinds. */
+  /** Returns only records with an event of one of these kinds. */
   kinds?: readonly ChangeKind[];
-  /** Only records with such an event by this author or end user. A call that verifies nothing also takes the name of a principal. */
+  /**
+   * Returns only records with a matching event by this author or end user. An unverified call also accepts a
+   * principal's name.
+   */
   author?: string;
-  /** That event must also have changed or removed this field, such as "customer.name". */
+  /** Returns only records in which a matching event changed or removed this field, such as "customer.name". */
   changedField?: string;
-  /** Some value that the record had in the period must meet this condition. */
+  /** Returns only records that had a value meeting this condition at some point in the period. */
   where?: string;
-  /** Takes the fields that `where` could not read in the values of each page, so that records may be missing. */
+  /**
+   * Called for each page with the fields that `where` could not read in some values, so that matching records may be
+   * missing.
+   */
   onGaps?: (gaps: Gap[]) => void;
-  /** Leaves out the values, unless they are verified. */
+  /** Omits the values, unless the call is verified. */
   keysOnly?: boolean;
 }
 
-/** The filters of `diff` apply to single entries. */
+/** The options of `activity`. The filters are those of `diff`, but apply to individual entries instead of records. */
 export interface ActivityOptions extends Omit<DiffOptions, "prefix" | "fromKey" | "toKey" | "verdict"> {
-  /** Default: all that the caller may see. */
+  /** The table to list. Default: all tables that the caller may see. */
   table?: string;
-  /** Only entries whose reference has this word, such as "T-874". */
+  /** Returns only entries whose reference contains this word, such as "T-874". */
   reference?: string;
   keyContains?: string;
-  /** "admin" lists changes of rights, rules and keys. Default: "records". */
+  /** Which entries to list. "admin" selects changes to permissions, constraints and keys. Default: "records". */
   scope?: "records" | "admin" | "all";
 }
 
-/** What one entry of the ledger has done. It has one event. */
+/** One entry of the audit trail: the change that a single ledger entry made. It has exactly one event. */
 export interface ActivityEntry extends RecordChange {
   table: string;
   ledgerId: string;
   sequence: number;
   timestamp: number;
-  /** `parseAuthor` finds the end user in it. */
+  /** The entry's author. Use `parseAuthor` to extract the end user. */
   author: string;
   authorName?: string;
-  /** That of an erasure, for auditors and admins. */
+  /** The reason for an erasure. Only auditors and admins receive it. */
   reason?: string;
-  /** A sentence about a change of rights, rules or keys. */
+  /** A human-readable description of a change to permissions, constraints or keys. */
   description?: string;
 }
 
-/** What has happened to one record between two moments. */
+/** Describes how one record changed between two points in time. */
 export interface RecordChange {
   key: Uint8Array;
-  /** The net effect. A record that was added and then corrected is "added". One that was changed back is "changed". */
+  /**
+   * The net effect. A record that was added and then updated is "added". A record that was changed and then changed
+   * back is "changed".
+   */
   kind: ChangeKind;
   before?: Entry;
   after?: Entry;
-  /** The last value that both came and went in the period. */
+  /** The last value that was both written and superseded within the period. */
   previous?: Entry;
-  /** As `fieldChanges` gives them for `before` and `after`. */
+  /** The fields that differ between `before` and `after`, as computed by `fieldChanges`. */
   fields?: FieldChange[];
-  /** The oldest first; at most the newest 100. */
+  /** The individual changes, oldest first. Only the newest 100 are listed; `eventCount` counts all. */
   events: ChangeEvent[];
   eventCount: number;
-  /** The newest revision at the first moment, also if that is a delete or had expired. */
+  /**
+   * The sequence of the record's newest revision at the start of the period, even if that is a delete or had expired.
+   */
   baseSequence?: number;
 }
 
 export interface ChangeEvent {
   kind: ChangeKind;
-  /** The revision that was written, has expired or was erased. */
+  /** The sequence of the revision that was written, expired or was erased. */
   sequence: number;
-  /** That revision, if the call is verified. */
+  /** The revision that `sequence` refers to. Present only if the call is verified. */
   entry?: Entry;
   timestamp: number;
   author: string;
-  /** Only if the call verifies nothing. */
+  /** The name of the author's principal. Present only in an unverified call. */
   authorName?: string;
 }
 
-/** `before` and `after` are JSON, and undefined where the field is absent. */
+/** A field whose value changed. `before` and `after` are JSON text, or undefined if the field was absent. */
 export interface FieldChange {
   field: string;
   before?: string;
@@ -279,37 +327,50 @@ export interface FieldChange {
 }
 
 export interface DiffTotals extends Record<ChangeKind, number> {
-  /** `unreadable` counts the values that are erased or have no number in the field. */
+  /**
+   * The sum of each requested field at the start and at the end of the period. `unreadable` counts the values that are
+   * erased, or have no number in the field.
+   */
   sums: { field: string; before: string; after: string; unreadable: number }[];
-  /** Some that the added values name. With several, a sum may have added euros to dollars. */
+  /** Some of the currencies found in the summed values. If there are several, a sum may mix currencies. */
   currencies: string[];
-  /** What the server could not search, if anything. */
+  /** Describes what the server could not search, if anything. */
   warnings?: string[];
-  /** The breaks of the period, if it has some. */
+  /** Descriptions of the period's recording gaps, if it has any. Changes during a gap may be missing. */
   breaks?: string[];
 }
 
 export interface Page<T> {
-  /** There may be few or none, although more follow. */
+  /** The page's items. There may be few or none even though more pages follow. */
   items: T[];
-  /** Asks for the next page, also in another process. The last page has none. */
+  /** The cursor for the next page, which also works in another process. Undefined on the last page. */
   cursor?: string;
 }
 
-/** What is known about a list, once a page is fetched. */
+/** Notes on the scope and completeness of a listing. They are available once a page has been fetched. */
 export interface SearchNotes {
   searched: string;
-  /** What it could not search, or has left out. Show them, because the list may lack entries. */
+  /**
+   * Describes what the server could not search, or has omitted. Display these warnings, because the list may lack
+   * entries.
+   */
   warnings: string[];
-  /** The times of the period in which the ledger may have missed changes, in sentences. Show them too. */
+  /**
+   * Descriptions of the period's recording gaps, in which the ledger may have missed changes. Display these like
+   * `warnings`.
+   */
   breaks: string[];
 }
 
-/** It fetches pages as you iterate. A web application asks for one `page` at a time instead. */
+/**
+ * A paginated result. Iterate over it to fetch pages automatically, or call `page` for one at a time, as a web
+ * application would.
+ */
 export interface Listing<T> extends AsyncGenerator<T, void>, SearchNotes {
   /**
-   * The first page, or the one for a cursor of a call with the same options. Set `untrusted` if the cursor comes from a
-   * user. Only its position then counts, so each page shows the moment of the call, by default the present.
+   * Fetches the first page, or the page at a cursor from a call with the same options. Set `untrusted` if the cursor
+   * comes from a user. Only the cursor's position is then used, not its snapshot, so each page reads the point in time
+   * that the call specifies, by default the present.
    */
   page(cursor?: string | null, options?: { untrusted?: boolean }): Promise<Page<T> & SearchNotes>;
 }
@@ -326,111 +387,143 @@ export type Operation = Condition & { key: Bytes; table?: string } & (
     | { type: "delete" }
   );
 
-/** Neither text can ever be erased. A write with an earlier `requestId` must repeat both. */
+/**
+ * The end user and reference to record with a write. Neither can ever be erased. A retry with the same `requestId` must
+ * repeat both.
+ */
 export interface EndUserOptions {
-  /** The end user, whom the ledger records beside the caller: 1 to 128 bytes without / and #. */
+  /** The end user, whom the ledger records along with the caller: 1 to 128 bytes, without / and #. */
   onBehalfOf?: string;
-  /** With `onBehalfOf`: up to 100 bytes, such as the number of a ticket. */
+  /** With `onBehalfOf`: a reference of up to 100 bytes, such as a ticket number. */
   reference?: string;
 }
 
 export interface WriteOptions extends VerifiedOptions, EndUserOptions {
-  /** Resolves only when the ledger proves that it has the write as it was sent. Needs keys. Default: false. */
+  /**
+   * Resolves only after verifying a proof that the ledger contains the write as it was sent. Requires `keys`. Default:
+   * false.
+   */
   verify?: boolean;
-  /** Default: "default". */
+  /** The table to write to. Default: "default". */
   table?: string;
-  /** For 24 hours, the same write with the same id is not done twice. The client makes an id where a write needs one. */
+  /**
+   * An idempotency key: within 24 hours, the same write with the same id is applied only once. The client generates an
+   * id if a write needs one.
+   */
   requestId?: string;
 }
 
 export interface PutOptions extends WriteOptions, Condition {
-  /** The value expires after this time. The table must be versioned. */
+  /** The number of seconds after which the value expires. The table must be versioned. */
   ttlSeconds?: number;
 }
 
 export interface EraseOptions extends CallOptions, EndUserOptions {
-  /** Default: "default". */
+  /** The record's table. Default: "default". */
   table?: string;
-  /** The ledger keeps it forever, and readers can test a guess at it. So give a ticket number, and no facts. */
+  /**
+   * The reason for the erasure. The ledger keeps it forever, and readers can confirm a guess at it, so give a ticket
+   * number rather than sensitive details.
+   */
   reason: string;
 }
 
-/** What the server reports of an erasure. This is not verified. */
+/** The result of an erasure, as the server reports it. It is not verified. */
 export interface Erasure {
-  /** The entry in `_erasures` that records it. */
+  /** The sequence of the entry in `_erasures` that records the erasure. */
   sequence: number;
-  /** Whether a member of the cluster or the continuous backup may still have the value. Erase again to ask again. */
+  /**
+   * Whether a cluster member or the continuous backup may still have the value. Repeat the erasure to get the current
+   * status.
+   */
   pending: boolean;
-  /** The known backups, and the files that a repair has set aside, which may still have the value. */
+  /** The known backups, and the files quarantined by a repair, that may still contain the value. */
   copies: string[];
-  /** Where else the value may live on, such as under another Redis key, with what to do. */
+  /** Warnings about other places where the value may survive, such as under another Redis key, each with advice. */
   warnings: string[];
 }
 
 export interface ErasedRevisions {
-  /** How many values the last attempt has erased. */
+  /** The number of values that were erased. If the call was retried, only its last attempt is counted. */
   erased: number;
-  /** How many values the record still has: a newest one that should stay, and those that were written meanwhile. */
+  /**
+   * The number of values that the record still has: the newest if it was to be kept, and any that were written
+   * concurrently.
+   */
   remaining: number;
-  /** The newest erasure, unless none of the revisions ever had a value. */
+  /** The newest erasure. Undefined if none of the revisions ever had a value. */
   last?: Erasure;
-  /** As in `Erasure`, even if nothing was erased. */
+  /**
+   * Warnings about other places where the values may survive, each with advice. They are reported even if nothing was
+   * erased.
+   */
   warnings: string[];
 }
 
-/** The proved place of one put or delete. */
+/** The verified location in the ledger of one put or delete. */
 export interface ProvedWrite extends Omit<Commit, "transactionId" | "written"> {
   table: string;
   key: Uint8Array;
   deleted: boolean;
 }
 
-/** Where a write is: as the server says, or with `verify` as the ledger proves. */
+/** The location of a committed write: as reported by the server or, with `verify`, as proved by the ledger. */
 export interface Commit {
   ledgerId: string;
   /** The sequence of the first operation. */
   sequence: number;
   height: number;
   blockHash: string;
-  /** In microseconds since the Unix epoch. */
+  /** The timestamp of the write's block, in microseconds since the Unix epoch. */
   timestamp: number;
-  /** Whether the same write had been done before. With `verify`, only a value that a write-once key already had counts. */
+  /**
+   * Whether the same write was already in the ledger. With `verify`, this is true only if a write-once key already had
+   * the value.
+   */
   existing: boolean;
-  /** The id for `bundle`, if the batch spans several shards. */
+  /** The transaction id to pass to `bundle`. Present if the batch spans several shards. */
   transactionId?: string;
-  /** With `verify`: the place of each operation, in their order. */
+  /** With `verify`: the verified location of each operation, in the order of the operations. */
   written?: ProvedWrite[];
 }
 
 export interface Table {
   name: string;
   policy: "write-once" | "versioned";
-  /** Whether its values can be erased one day. */
+  /** Whether values that are written to the table can be erased later. */
   erasable: boolean;
-  /** Whether it has proofs of state. */
+  /** Whether the table provides state proofs. */
   proved: boolean;
-  /** The condition that new values must meet, if there is one. */
+  /** The constraint that new values must meet, if the table has one. */
   require?: string;
-  /** Only from `createTable`: false if the table had been created before. */
+  /** Set only by `createTable`: false if the table had already been created. */
   created?: boolean;
-  /** Only from `createTable`: the table's own value of each property that is not as asked, if any. */
+  /**
+   * Set only by `createTable`: the table's current value for each property that differs from the request, if any does.
+   */
   differences?: Record<string, string>;
 }
 
 export interface TransactOptions extends VerifiedOptions, EndUserOptions {
-  /** Resolves only when the ledger proves that it has the last write of each key. Needs keys. Default: false. */
+  /**
+   * Resolves only after verifying a proof that the ledger contains the last write to each key. Requires `keys`.
+   * Default: false.
+   */
   verify?: boolean;
-  /** It can read any amount at one moment, and meets no conflict. */
+  /** Makes the transaction read-only. It then reads one snapshot, has no read limit, and never conflicts. */
   readOnly?: boolean;
 }
 
-/** Reads and writes that take effect together or not at all. Its reads see its own writes. */
+/** A transaction, whose writes commit atomically. Its reads see its own writes. */
 export interface Transaction {
-  /** After the commit, `bundle` proves the transaction by this id. */
+  /** The transaction's id. After the commit, pass it to `bundle` to get a proof of the transaction. */
   readonly id: string;
-  /** After a commit with `verify`: the place of the last write of each key. */
+  /** After a commit with `verify`: the verified location of the last write to each key. */
   readonly written?: ProvedWrite[];
-  /** With `forUpdate`, it locks the key until the end. */
+  /**
+   * Reads a key, and resolves to undefined if it is absent. With `forUpdate`, also locks the key until the transaction
+   * ends.
+   */
   get(key: Bytes, options?: Omit<ReadOptions, "signal"> & { forUpdate?: boolean }): Promise<Entry | undefined>;
   scan(options?: Omit<ListOptions, "signal"> & Range): AsyncGenerator<Entry, void>;
   put(key: Bytes, value: Value, options?: { table?: string; ttlSeconds?: number }): Promise<void>;
@@ -438,66 +531,79 @@ export interface Transaction {
 }
 
 export interface WatchOptions extends ReadOptions {
-  /** A table, or "*" for all but BlockDB's own. Default: "default". */
+  /** The table to watch, or "*" for all tables except system tables. Default: "default". */
   table?: string;
   key?: Bytes;
   prefix?: Bytes;
-  /** The first sequence; 0 is the beginning. Default: the entries that are written from now on. */
+  /** The sequence at which to start; 0 is the start of the ledger. By default, only new entries are delivered. */
   from?: number;
-  /** The `eventId` of the last entry that was processed. It takes the place of `from`. */
+  /** The `eventId` of the last entry that was processed, after which to resume. It overrides `from`. */
   after?: string;
   /** With shards, the only ledger to watch. */
   ledgerId?: string;
   /** Whether the events carry the values. Default: true. */
   values?: boolean;
-  /** After this many milliseconds without even a heartbeat, the client connects again. Default: 45,000. */
+  /**
+   * The time in milliseconds without any message, not even a heartbeat, after which the client reconnects. Default:
+   * 45,000.
+   */
   maxSilence?: number;
 }
 
-/** Asks for the newest revision of the key `get`, for the revisions of the key `history`, or else for a list. */
+/**
+ * The query for a state proof: the newest revision of the key `get`, all revisions of the key `history`, or otherwise a
+ * range of keys.
+ */
 export interface ProofOptions extends Omit<ListOptions & GetOptions, "verify">, Range {
   get?: Bytes;
   history?: Bytes;
 }
 
-/** Where a write is, as its answer says. A transaction may also have written to other shards. */
+/** The location of a write, according to the server's response. A transaction may also have written to other shards. */
 export interface Written {
   ledgerId: string;
   height: number;
   transactionId?: string;
 }
 
-/** Keeps the newest trusted checkpoint of each ledger, as the text of its signed note. */
+/** Stores the newest trusted checkpoint of each ledger, as the text of its signed note. */
 export interface CheckpointStore {
   load(ledgerId: string): Promise<string | undefined>;
-  /** In one step: stores `next` if the store still has `expected`, and says whether it had. */
+  /**
+   * An atomic compare-and-swap: stores `next` if the stored checkpoint still equals `expected`, and resolves to whether
+   * it did.
+   */
   replace(ledgerId: string, expected: string | undefined, next: string): Promise<boolean>;
 }
 
 export interface TrustOptions {
   /**
-   * The ledger's public keys, as `blockdb-cli key` prints them. With them, every read is verified. In a text, each line is a
-   * signer, or each paragraph if it has empty lines. In an array, each element is a signer. The output of
-   * `blockdb-cli key list` names all signers itself, and ends the retired keys.
+   * The trusted public keys, as printed by `blockdb-cli key`. If they are set, every read is verified. In a string,
+   * each line holds one signer's keys, or each paragraph if the string has blank lines. In an array, each element holds
+   * one signer's keys. The output of `blockdb-cli key list` is also accepted: it names all signers, and limits each
+   * retired key to its last valid block.
    */
   keys?: string | readonly string[];
-  /** How many signers must have signed, in each ledger. Default: 1. */
+  /** The minimum number of signers that must have signed a checkpoint, in each ledger. Default: 1. */
   threshold?: number;
-  /** Where the newest checkpoints are kept. Default: in memory, so that each run accepts the first one that it sees. */
+  /**
+   * The store for the newest trusted checkpoints. The default is in memory, so each run trusts the first checkpoint
+   * that it sees.
+   */
   checkpoints?: CheckpointStore;
 }
 
-/** A signed state of a ledger. */
+/** A signed statement of a ledger's block count and Merkle root. */
 export interface Checkpoint {
   ledgerId: string;
-  /** The number of blocks. */
+  /** The number of blocks that the checkpoint covers. */
   size: number;
   note: string;
 }
 
-/** The proof that a transaction has written exactly these entries. It has no values. */
+/** The proof that a transaction wrote exactly these entries. It does not contain their values. */
 export interface Bundle {
-  /** Anybody can check this text with the public keys. */
+  /** The bundle as JSON. Anyone can verify it with the public keys. */
   json: string;
   writes: { table: string; key: Uint8Array; deleted: boolean; ledgerId: string; sequence: number; height: number }[];
 }
@@ -508,29 +614,32 @@ export interface EvidenceOptions
     Pick<ActivityOptions, "reference" | "keyContains">,
     Pick<FindOptions, "at" | "sinceExpired" | "order">,
     Pick<GroupOptions, "sum" | "groupBy"> {
-  /** Asks for what `diff`, `activity` ("log") or `find` lists with the same options. Default: whole histories. */
+  /**
+   * The query type. The file then contains what `diff`, `activity` ("log") or `find` returns for the same options. By
+   * default, it contains whole histories.
+   */
   question?: "diff" | "log" | "find";
-  /** Default: "default". */
+  /** The table to query. Default: "default". */
   table?: string;
   key?: Bytes;
   prefix?: Bytes;
-  /** Leaves out the proof that nothing is missing, so that the file shows no key of another record. */
+  /** Omits the completeness proof, so that the file discloses no keys of other records. */
   withoutCompleteness?: boolean;
 }
 
 export interface EvidenceFile {
   html: string;
-  /** The headline and the four claims, as `blockdb-cli check` prints them. */
+  /** The verdict on the file: its headline and the ratings of its four claims, as `blockdb-cli check` prints them. */
   verdict: import("./verifier/verdict.js").EvidenceVerdict;
-  /** Whether the claim Complete is proved, and the period has no break. */
+  /** Whether the verdict rates the claim "Complete" as proved, and the period has no recording gap. */
   complete: boolean;
-  /** For a question: the claim Complete in the four words of 0.4.0. Prefer `verdict`. */
+  /** For a file with a query: the claim "Complete" in the four ratings of release 0.4.0. Prefer `verdict`. */
   selection?: { word: "unproved" | "filtered" | "counted" | "proved"; sentence: string };
-  /** The keys of other records that this proof shows. Of some it shows only the beginning. */
+  /** The keys of other records that the file discloses. `whole` is false if only a prefix of the key is disclosed. */
   revealedKeys: { key: Uint8Array; whole: boolean }[];
 }
 
-/** What a refusal says. */
+/** The details of an error response. `RefusedError` documents the fields. */
 export interface Problem {
   status: number;
   code: string;

@@ -21,8 +21,8 @@
  *       {@code CommitPipeline}, one writer becomes the <i>group leader</i>, and takes the queued batches that fit into
  *       a block. An uncontended writer leads at once, without a hand-off to another thread.
  *   <li>Order. A {@code Replication} adds a timestamp, which makes the group a <i>proposal</i>.
- *       {@code LocalReplication} applies it directly. A cluster sends it through the Raft log, which then provides the
- *       durability of step 5.
+ *       {@code LocalReplication} applies it directly. A cluster sends it through the Raft log, which provides the
+ *       durability there, so a member publishes without the fsync of step 5.
  *   <li>Apply. {@code BlockAppender} accepts or rejects each batch ({@code BatchDecider}), appends one block
  *       ({@code Ledger}), and inserts its entries into the memtable ({@code LsmIndex}).
  *   <li>Sync, publish and acknowledge, in that order. If {@code wal_sync_interval} is above 0, the fsync is left to
@@ -54,11 +54,13 @@
  *
  * <p>A failed ledger write or fsync gives the group an {@code OutcomeUnknownException}, and makes the database
  * read-only until it is reopened. The fsync is never retried, because a retry would succeed although the data is lost.
+ * The exceptions are a lack of disk space and a failure to create the next segment: these reject the group with nothing
+ * written, and the next write tries again.
  *
  * <h2>Invariants</h2>
  *
  * <ul>
- *   <li>Without a sync interval, a block is synced before it is published or acknowledged
+ *   <li>In a standalone database without a sync interval, a block is synced before it is published or acknowledged
  *       ({@code LocalReplication#replicate}; {@code CrashTest}, {@code KillTest}).
  *   <li>A write is published before it is acknowledged, so writers see their own writes
  *       ({@code LocalReplication#replicate}).

@@ -8,8 +8,8 @@
  *
  * <ul>
  *   <li><b>MVCC by sequence.</b> Every revision of a key is kept, under the sequence of its ledger entry. A snapshot
- *       ({@code ReadView}) is just an entry count and a time for expiry, so it pins no resources. Only a running get or
- *       an open cursor pins SSTables ({@code LiveSstables}).
+ *       ({@code ReadView}) is just an entry count and a time for expiry, so it pins no resources. Only a read in
+ *       progress, such as a get or an open cursor, pins SSTables ({@code LiveSstables}).
  *   <li><b>Key-value separation</b>, as in WiscKey. For a value that is erasable or larger than
  *       {@code inline_value_limit}, the index stores only its ledger offset. Offsets never change, so compaction does
  *       not move such values, and erasure need not rewrite the primary index. Small values are stored inline, which
@@ -57,13 +57,13 @@
  *   <li>The SSTables contain each ledger entry before the manifest's point exactly once, and no other.
  *       {@code CompactionJob}, {@code IndexVersion#afterCompaction} and {@code StoredIndex} check the count.
  *   <li>The manifest never covers a block that is not synced ({@code IndexMaintenance#flush}; {@code CrashTest}).
- *   <li>A frozen memtable contains only whole blocks, in ledger order ({@code LsmIndex#blockInserted}).
+ *   <li>A frozen memtable contains the entries of consecutive, whole blocks ({@code LsmIndex#blockInserted}).
  *   <li>A get meets the revisions of a key from newest to oldest. Memtables are flushed oldest first
  *       ({@code LsmIndex#install}), and no compaction moves a revision below an older one ({@code CompactionPicker};
  *       {@code CompactionPickerTest}).
  *   <li>Reads do not depend on where an entry is stored ({@code MetamorphicTest}), or on which dead ranges are cached
  *       ({@code DeadRangesTest}).
- *   <li>A writer deletes no SSTable that one of its own readers still uses ({@code SstableRefCounts};
+ *   <li>An open database deletes no SSTable that one of its own reads still uses ({@code SstableRefCounts};
  *       {@code ReadersTest}).
  * </ul>
  *

@@ -5,9 +5,9 @@
  * <h2>The problem</h2>
  *
  * <p>A value must be destroyed inside an append-only, hash-chained log, and in everything derived or copied from it. An
- * erasable entry's leaf contains only a salted hash of its value. So value and salt can be overwritten, while the hash
- * remains and all proofs stay valid. Overwriting is not atomic, so erasure uses write-ahead logging: a durable intent
- * record, then idempotent physical steps, which are redone after a crash.
+ * erasable entry's leaf contains a salted hash in place of its value. So value and salt can be overwritten, while the
+ * hash remains and all proofs stay valid. Overwriting is not atomic, so erasure uses write-ahead logging: a durable
+ * intent record, then idempotent physical steps, which are redone after a crash.
  *
  * <h2>Steps</h2>
  *
@@ -23,7 +23,8 @@
  *   <li><b>Record</b> in the manifest the sequence below which all erasures are complete.
  *   <li><b>Reclaim the space.</b> Later, {@code SpaceReclaimer} has {@code SegmentThinner} replace the segment's file
  *       with one that omits the zeros, but reads as the same bytes. The old file is overwritten before it is deleted,
- *       because a later erasure could not reach its other values in free disk blocks.
+ *       because a later erasure could not reach its other values in free disk blocks. A file that a backup shares
+ *       through a hard link is only unlinked.
  * </ol>
  *
  * <p>In a cluster, each member runs steps 2 to 6 itself. The value is also in its Raft log, so {@code LogPurger} purges
@@ -34,9 +35,11 @@
  * <h2>After a crash</h2>
  *
  * <ul>
- *   <li>In step 1, the erasure is either committed or absent, and the value is untouched.
- *   <li>In steps 2 to 5, the next open queues every erasure at or above the manifest's sequence, and repeats these
- *       steps. A value may be half overwritten meanwhile, which is not corruption while its erasure is pending
+ *   <li>Until the sync of step 2, the erasure is either committed or absent, and the value is untouched. With
+ *       {@code wal_sync_interval} above 0, a power failure can lose even an acknowledged erasure until then, like any
+ *       other write.
+ *   <li>Until step 5 is done, the next open queues every erasure at or above the manifest's sequence, and repeats steps
+ *       2 to 5. A value may be half overwritten meanwhile, which is not corruption while its erasure is pending
  *       ({@code ErasureCheck}).
  *   <li>In step 6, the segment has either its old or its new file. The next erasure or reclamation in that segment
  *       first overwrites and deletes the leftover copy.
@@ -49,8 +52,8 @@
  * <h2>Invariants</h2>
  *
  * <ul>
- *   <li>A value is overwritten only after its erasure is visible and durable ({@code ErasureExecutor#step}), and an
- *       acknowledged erasure survives a crash ({@code ErasureCrashTest}).
+ *   <li>A value is overwritten only after its erasure is visible and durable ({@code ErasureExecutor#step}), and a
+ *       durable erasure is completed after any crash ({@code ErasureCrashTest}).
  *   <li>A reader gets either the whole value or its erasure
  *       ({@code ErasureTest#concurrentReadersGetTheValueOrItsErasure}).
  *   <li>A completed erasure leaves nothing of the value in the ledger or the indexes
@@ -61,8 +64,10 @@
  *   <li>No value is overwritten while a segment is being copied for reclamation, because the copy could bring it back
  *       ({@code ErasureQueue#overwriteLock}). Reclamation changes no offset or hash ({@code ThinSegmentsTest}).
  *   <li>A block that was copied without a value stays invisible until that value's erasure has arrived
- *       ({@code ErasureQueue#tryPublish}, {@code ErasureTest#blockWithoutAValueIsServedAfterItsErasure}).
- *   <li>Legal holds and retention rules are enforced when the erasure is applied, not by the proposer
+ *       ({@code ErasureQueue#tryPublish}, {@code ErasureTest#blockWithoutAValueIsServedAfterItsErasure}). That state is
+ *       only in memory: reopening the database makes all copied blocks visible, and until the erasure arrives, a read
+ *       of such a value reports corruption.
+ *   <li>Legal holds and retention rules are enforced when the erasure is applied, whatever its proposer has checked
  *       ({@code RetentionRulesTest}).
  * </ul>
  *

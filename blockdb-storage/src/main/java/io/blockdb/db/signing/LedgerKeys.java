@@ -184,6 +184,7 @@ final class LedgerKeys {
 
     /**
      * Returns this node's active keys, oldest first: those that bear its name, and those whose private key it holds.
+     * Without other members, that is every active key.
      */
     List<LedgerKey> active() {
         return keys.stream()

@@ -38,11 +38,11 @@
  *
  * <h2>After a crash</h2>
  *
- * <p>Steps 1 to 4 record no progress, so read-back verification restarts from the anchor file's checkpoint. A signature
- * that had not reached an anchor file was never returned, and can be forgotten. A crash during the write leaves the old
- * or the new checkpoint: the file is replaced atomically, or {@code AnchorWriter} overwrites the older of two slots. If
- * two anchor files then differ, the newer one counts. After step 5, recovery reports a ledger shorter than the
- * checkpoint as corrupt, instead of truncating it as a torn write ({@code AnchorEvidence}). {@code KeyRotator}
+ * <p>Steps 1 to 4 record no progress, so read-back verification restarts from the anchor file's checkpoint. A new
+ * checkpoint that had not reached the anchor files was never returned, and can be forgotten. A crash during the write
+ * leaves the old or the new checkpoint: the file is replaced atomically, or {@code AnchorWriter} overwrites the older
+ * of two slots. If two anchor files then differ, the newer one counts. After step 5, recovery reports a ledger shorter
+ * than the checkpoint as corrupt, instead of truncating it as a torn write ({@code AnchorEvidence}). {@code KeyRotator}
  * describes crashes during a key rotation.
  *
  * <h2>Invariants</h2>
@@ -52,7 +52,8 @@
  *   <li>A new root is recomputed from the stored bytes ({@code SigningTest#flippedBitIsNotSigned}).
  *   <li>Each checkpoint extends the previous one. If the anchor file is missing or the ledger has forked, signing stops
  *       until an operator restores the file or the ledger, or replaces the key
- *       ({@code SigningTest#divergedCopyIsNotSigned}).
+ *       ({@code SigningTest#divergedCopyIsNotSigned}). A new or wiped cluster member instead gets a new anchor file,
+ *       and stores another member's checkpoint in it.
  *   <li>No crash makes the anchor file forget a checkpoint that was returned
  *       ({@code SigningTest#returnedCheckpointsSurviveEveryCrash},
  *       {@code AnchorSlotsTest#bothFilesSurviveACrashAtEveryWrite}).
@@ -69,9 +70,9 @@
  * <h2>Threads</h2>
  *
  * <p>The requesting thread or the background signing task runs the steps under the {@code SigningLock}, which it
- * releases between slices of step 3. {@code BackgroundReadBack} runs steps 2 and 3 ahead of them under a second lock,
- * which is never held while waiting for a signer or the cluster. Writers take neither lock, but get backpressure if
- * read-back verification falls behind.
+ * releases between slices of step 3. With periodic signing, {@code BackgroundReadBack} runs steps 2 and 3 ahead of them
+ * when the backlog is large. Step 3 holds a second lock, which is never held while waiting for a signer or the cluster.
+ * Writers take neither lock, but get backpressure if read-back verification falls behind.
  *
  * <p>See docs/internals/decisions/signing.md for rejected alternatives, and docs/internals/LEDGER.md for the formats.
  *

@@ -9,9 +9,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Estimates how far a proved table's large merges lag behind its writers, for backpressure. A large run becomes due
- * once the table has grown by a further sixteenth of the run's size, and no later root can be computed without it. A
- * merge can take minutes, so writers must not use up that sixteenth faster than the merge progresses.
+ * Estimates how far a proved table's large merges lag behind its writers, for backpressure. A run of more than
+ * {@link RunMerger#LARGE} entries becomes due once the table has grown by a further sixteenth of the run's size, and no
+ * later root can be computed without it. A merge can take minutes, so writers must not use up that sixteenth faster
+ * than the merge progresses.
  *
  * <p>Threading: thread-safe.
  */

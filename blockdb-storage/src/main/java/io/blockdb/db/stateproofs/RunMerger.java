@@ -160,8 +160,8 @@ final class RunMerger {
     }
 
     /**
-     * Starts a background merge for each large run whose entries all exist, but which is not due yet. A run is due once
-     * the table has grown by a further sixteenth of the run's size.
+     * Starts a background merge for each run of more than {@link #LARGE} entries whose entries all exist, but which is
+     * not due yet. Such a run is due once the table has grown by a further sixteenth of the run's size.
      */
     private void beginEarly(List<SortedRun> runs, long entries) {
         earlyMerges.entrySet().removeIf(merge -> {

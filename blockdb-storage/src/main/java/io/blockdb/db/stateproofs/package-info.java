@@ -25,8 +25,8 @@
  *   <li><b>Page.</b> {@code PageProver} searches each run, and returns the Merkle paths, the matching entries and the
  *       root's receipt.
  *   <li><b>Tail.</b> Roots stay in the ledger, and so are rate-limited. Between roots, {@code TailProver} answers a get
- *       with a page from the last root, a signed count of the table's later entries, and their receipts. Ranges,
- *       histories and tails that exceed the size limits wait for the next root.
+ *       with a page from the last root, a signed count of the table's later entries, and their receipts. A range or a
+ *       history waits for the next root instead, and so does a get whose tail exceeds the size limits.
  * </ol>
  *
  * <h2>After a crash</h2>
@@ -35,7 +35,7 @@
  * After a crash in step 1, the next open deletes unlisted files and rescans the ledger from the saved point. It
  * rebuilds from block 0 if the list is missing or corrupt, or does not match the ledger. A corrupt run is rebuilt when
  * a merge or a proof detects it. A root is an ordinary atomic write: if a crash in step 2 loses it, a new one is
- * written when needed. Steps 3 to 5 keep their results only in memory. After a restart, a root must match this member's
+ * written when needed. Confirmations, pages and tails are not stored. After a restart, a root must match this member's
  * runs again before it is confirmed.
  *
  * <h2>Invariants</h2>
@@ -58,10 +58,11 @@
  *
  * <h2>Threads</h2>
  *
- * <p>One background task extends the runs of all tables in a shared scan, and each large merge starts early in its own
- * thread. Requests may also extend the runs, under the same per-table lock. Confirmations are signed after that lock is
- * released, so a slow signer does not stall the background task. Pages are read from reference-counted runs without
- * that lock. Writers get backpressure if the task or a merge falls seconds behind ({@code MergeProgress}).
+ * <p>One background task extends the runs of all tables in a shared scan, and each merge of more than
+ * {@code RunMerger#LARGE} entries starts before it is due, in its own thread. Requests may also extend the runs, under
+ * the same per-table lock. Confirmations are signed after that lock is released, so a slow signer does not stall the
+ * background task. Pages are read from reference-counted runs without that lock. Writers get backpressure if the task
+ * or a merge falls seconds behind ({@code MergeProgress}).
  *
  * <p>See docs/internals/LEDGER.md for the schedule and the proof format, and docs/internals/decisions/signing.md for
  * rejected alternatives.

@@ -571,7 +571,8 @@ final class Checkpointer {
             // key.
             chosen = choose(keys(), checked.blocks(), before == null ? null : before.checkpoint());
         }
-        assert ledger.syncedBlocks() >= checked.blocks() : checked + " would be signed before it is synced";
+        assert options.readOnly() || ledger.syncedBlocks() >= checked.blocks()
+                : checked + " would be signed before it is synced";
         assert before == null || !before.covers(checked.blocks()) : checked + " does not extend " + before;
         assert Objects.equals(before, newest) : "the newest checkpoint changed while the signing lock was held";
         Hash root = checked.root();

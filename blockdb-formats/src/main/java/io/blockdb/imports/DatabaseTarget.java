@@ -10,14 +10,21 @@ import java.io.IOException;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** The database that an import writes to. */
+/**
+ * The {@link ImportTarget} of a real import, as opposed to a dry run. It commits batches to the database, and tracks
+ * which entries the import has written.
+ */
 public final class DatabaseTarget implements ImportTarget {
     private final ImportDatabase db;
     private final TablePolicies policies;
     private final Author onBehalfOf;
     private ImportedRange written;
 
-    /** @param written the entries that this run of the import wrote before it was interrupted */
+    /**
+     * Creates a target that writes on behalf of the given end user.
+     *
+     * @param written the entries that the import wrote before it was interrupted; an empty range for a new import
+     */
     public DatabaseTarget(ImportDatabase db, ImportedRange written, Author onBehalfOf) {
         this.onBehalfOf = onBehalfOf;
         this.db = db;

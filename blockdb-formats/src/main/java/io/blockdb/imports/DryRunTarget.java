@@ -34,23 +34,33 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The target of a dry run. It answers as the database would, from what the database holds and from what the import
- * would have written so far. It only reads. {@code ImportDryRunTest} compares its answers with those of the engine.
+ * The {@link ImportTarget} of a dry run, which never writes. It predicts how the database would respond to each batch,
+ * from the stored data and from the writes simulated so far. {@code ImportDryRunTest} compares the predictions with the
+ * results of the storage engine.
  *
- * <p>The <i>state</i> of a key is {@link #ABSENT}, an odd hash of its value and expiry, or an even number that tells
- * which entry erased its value.
+ * <p>Each key is summarised by one number, its <i>state</i>. The state is {@link #ABSENT}, an odd hash of the key's
+ * value and expiry time, or an even number that identifies the erasure of the value.
  */
 public final class DryRunTarget implements ImportTarget {
     private static final long ABSENT = 2;
 
-    /** The state of an erased value is this plus twice the sequence of the erasure. */
+    /**
+     * The base of the states that stand for erased values. Such a state is this constant plus twice the sequence number
+     * of the erasure entry.
+     */
     private static final long ERASED = 4;
 
     private static final Pattern ARRAY = Pattern.compile("\"\\s*:\\s*\\[");
 
-    /** Why the engine would refuse an operation. The message is empty if the import words it itself. */
+    /**
+     * The reason why the storage engine would reject an operation. The message is empty if {@link Importer} composes
+     * its own.
+     */
     private record Refusal(Reason reason, String message) {
-        /** Of several refusals, the engine names the first one with the highest rank. */
+        /**
+         * Returns the precedence of this rejection. If several operations of a batch are invalid, the storage engine
+         * reports the first one with the highest rank.
+         */
         int rank() {
             return switch (reason) {
                 case RULE_VIOLATED -> 0;
@@ -67,49 +77,60 @@ public final class DryRunTarget implements ImportTarget {
     private final KeyHashTable keys;
     private final Map<TableName, TableInfo> tables = new HashMap<>();
     private final Map<TableName, ValueRule> rules = new HashMap<>();
-    private final DryRunUniqueIndexes claims;
-    /** The tables whose stored values are in {@link #claims}. */
-    private final Set<TableName> claimsRead = new HashSet<>();
+    private final DryRunUniqueIndexes uniqueIndexes;
+    /** The tables whose stored records have been loaded into the simulated unique indexes. */
+    private final Set<TableName> loadedTables = new HashSet<>();
 
     private final Set<TableName> unreadable = new HashSet<>();
     private final Set<String> gaps = new LinkedHashSet<>();
 
-    /** The tables that existed at the start; null if the user may not list them. */
+    /**
+     * The tables that existed when the dry run began; null if there is no database, or if the user lacks permission to
+     * list its tables.
+     */
     private @Nullable Set<TableName> existing;
 
-    /** The tables in which keys were looked up, which shows whether the user may read them. */
+    /**
+     * The tables in which a key has been looked up. Even if only failures matter, one key of each existing table is
+     * looked up, to find out whether the user may read the table.
+     */
     private final Set<TableName> probed = new HashSet<>();
 
     private final boolean failuresOnly;
     private boolean implicitTables = true;
-    private boolean full;
+    private boolean overflowReported;
     private long replacing;
 
     /**
+     * Creates a target that predicts every outcome, and tracks keys only on the heap.
+     *
      * @param db null if there is no database yet
-     * @param written the entries that this run of the import wrote before it was interrupted
-     * @param memory the most bytes for remembering keys
+     * @param written the entries that the import wrote before it was interrupted; an empty range for a new import
+     * @param heapBytesMax the heap budget for tracking keys, in bytes
      */
-    public DryRunTarget(@Nullable ImportDatabase db, ImportedRange written, long memory) throws IOException {
-        this(db, written, memory, null, false);
+    public DryRunTarget(@Nullable ImportDatabase db, ImportedRange written, long heapBytesMax) throws IOException {
+        this(db, written, heapBytesMax, null, false);
     }
 
     /**
-     * @param spill takes the keys that do not fit into the memory; null if there is none
-     * @param failuresOnly whether only certain failures matter. Then lookups that cannot reveal one are skipped, an
-     *     operation is accepted if the user's permissions hide its outcome, and {@link #replacing} is incomplete
+     * Creates a target that can track keys beyond its heap budget, and can be limited to predicting failures.
+     *
+     * @param spill stores the keys that exceed the heap budget; if null, those keys are not tracked
+     * @param failuresOnly whether to predict only the failures that are certain. If so, lookups that cannot reveal a
+     *     failure are skipped, an operation counts as accepted if the user's permissions hide its outcome, and
+     *     {@link #replacing} may be too low
      */
     public DryRunTarget(
             @Nullable ImportDatabase db,
             ImportedRange written,
-            long memory,
+            long heapBytesMax,
             @Nullable SpillStorage spill,
             boolean failuresOnly)
             throws IOException {
         this.failuresOnly = failuresOnly;
         this.db = db;
         this.written = written;
-        this.keys = new KeyHashTable(memory, spill);
+        this.keys = new KeyHashTable(heapBytesMax, spill);
         List<IndexInfo> indexes = List.of();
         if (db != null) {
             try {
@@ -126,20 +147,23 @@ public final class DryRunTarget implements ImportTarget {
                 gaps.add("the policies and unique indexes of tables, because you may not list them");
             }
         }
-        this.claims = new DryRunUniqueIndexes(indexes, keys);
+        this.uniqueIndexes = new DryRunUniqueIndexes(indexes, keys);
     }
 
-    /** How many keys that the database already has would get a new revision. */
+    /** Returns the number of keys already in the database that the import would give a new revision. */
     public long replacing() {
         return replacing;
     }
 
-    /** Whether there was no room to remember all keys, so that repeated ones may have been missed. */
+    /** Returns whether the dry run ran out of space for tracking keys, and so may have missed duplicates. */
     public boolean overflowed() {
         return keys.overflowed();
     }
 
-    /** What could not be checked, and why. */
+    /**
+     * Returns one message for each check that the dry run could not perform. Each says what was left unchecked, and
+     * most say why.
+     */
     public List<String> gaps() {
         return List.copyOf(gaps);
     }
@@ -185,8 +209,8 @@ public final class DryRunTarget implements ImportTarget {
     @Override
     public List<Integer> unchanged(List<OperationLine> operations) throws IOException {
         long[] states = states(operations, operation -> true);
-        return numbers(
-                operations, i -> isVersioned(operations.get(i).table()) && states[i] == after(operations.get(i)));
+        return indexesWhere(
+                operations, i -> isVersioned(operations.get(i).table()) && states[i] == stateAfter(operations.get(i)));
     }
 
     @Override
@@ -205,10 +229,10 @@ public final class DryRunTarget implements ImportTarget {
         if (first != null) {
             Refusal named = first;
             throw new RefusedException(
-                    named.reason, numbers(operations, i -> named.equals(refusals.get(i))), named.message);
+                    named.reason, indexesWhere(operations, i -> named.equals(refusals.get(i))), named.message);
         }
         checkUnique(operations);
-        replacing += numbers(
+        replacing += indexesWhere(
                         operations,
                         i -> states[i] != ABSENT && keys.get(DuplicateLineDetector.hashOfKey(operations.get(i))) == 0)
                 .size();
@@ -218,18 +242,24 @@ public final class DryRunTarget implements ImportTarget {
 
     private boolean mayFailOnStoredKey(OperationLine operation) {
         TableName table = operation.table();
-        if (existing != null && !existing.contains(table) && !claims.covers(table)) {
+        if (existing != null && !existing.contains(table) && !uniqueIndexes.covers(table)) {
             return false;
         }
         return probed.add(table) || operation.delete() || !isVersioned(table);
     }
 
-    /** Whether a key that seems absent may exist in a table that the user may not read. */
+    /**
+     * Returns whether it is unknown if the operation's key exists: the user may not read the table, and the dry run has
+     * not written the key.
+     */
     private boolean isHidden(OperationLine operation) {
         return unreadable.contains(operation.table()) && keys.get(DuplicateLineDetector.hashOfKey(operation)) == 0;
     }
 
-    /** Null if the operation would add an entry. */
+    /**
+     * Returns why the storage engine would reject the operation, given the state of its key, or null if the engine
+     * would add an entry.
+     */
     private @Nullable Refusal refusal(OperationLine operation, long state) {
         TableName name = operation.table();
         TableInfo table = tables.get(name);
@@ -268,26 +298,26 @@ public final class DryRunTarget implements ImportTarget {
                     "the value of this key was erased (see _erasures, sequence " + (state - ERASED) / 2
                             + "); the key accepts no other");
         }
-        return new Refusal(state == after(operation) ? Reason.PARTLY_STORED : Reason.DUPLICATE_KEY, "");
+        return new Refusal(state == stateAfter(operation) ? Reason.PARTLY_STORED : Reason.DUPLICATE_KEY, "");
     }
 
     private void checkUnique(List<OperationLine> operations) throws IOException {
         for (OperationLine operation : operations) {
-            if (claims.covers(operation.table())) {
-                readClaims(operation.table());
+            if (uniqueIndexes.covers(operation.table())) {
+                loadUniqueIndexes(operation.table());
                 if (ARRAY.matcher(new String(operation.value(), StandardCharsets.UTF_8))
                         .find()) {
                     gaps.add("arrays in the unique indexes of table '" + operation.table() + "'");
                 }
             }
         }
-        List<@Nullable IndexInfo> refusing = claims.check(operations);
-        for (int i = 0; i < refusing.size(); i++) {
-            IndexInfo index = refusing.get(i);
+        List<@Nullable IndexInfo> violatedIndexes = uniqueIndexes.check(operations);
+        for (int i = 0; i < violatedIndexes.size(); i++) {
+            IndexInfo index = violatedIndexes.get(i);
             if (index != null) {
                 throw new RefusedException(
                         Reason.DUPLICATE_VALUE,
-                        numbers(operations, each -> refusing.get(each) != null),
+                        indexesWhere(operations, each -> violatedIndexes.get(each) != null),
                         "key '%s' has the same %s as another key, which unique index '%s' of table '%s' forbids"
                                 .formatted(
                                         Text.shown(operations.get(i).key()),
@@ -298,28 +328,28 @@ public final class DryRunTarget implements ImportTarget {
         }
     }
 
-    private void readClaims(TableName table) throws IOException {
-        if (db != null && !unreadable.contains(table) && claimsRead.add(table)) {
+    private void loadUniqueIndexes(TableName table) throws IOException {
+        if (db != null && !unreadable.contains(table) && loadedTables.add(table)) {
             try (ScanCursor entries = db.now().scan(StoreScan.of(table, KeyRange.all(), EntryDetail.VALUE))) {
                 while (!keys.overflowed() && entries.next()) {
-                    claims.remember(
+                    uniqueIndexes.remember(
                             table, entries.key(), entries.entry().revision().value());
                 }
             }
         }
     }
 
-    private static List<Integer> numbers(List<OperationLine> operations, IntPredicate wanted) {
+    private static List<Integer> indexesWhere(List<OperationLine> operations, IntPredicate wanted) {
         return IntStream.range(0, operations.size()).filter(wanted).boxed().toList();
     }
 
     private void remember(OperationLine operation) {
         TableName table = operation.table();
         tables.computeIfAbsent(table, name -> new TableInfo(name, TablePolicy.WRITE_ONCE, false, false));
-        claims.remember(table, operation.key(), operation.delete() ? null : operation.value());
-        keys.put(DuplicateLineDetector.hashOfKey(operation), after(operation));
-        if (keys.overflowed() && !full) {
-            full = true;
+        uniqueIndexes.remember(table, operation.key(), operation.delete() ? null : operation.value());
+        keys.put(DuplicateLineDetector.hashOfKey(operation), stateAfter(operation));
+        if (keys.overflowed() && !overflowReported) {
+            overflowReported = true;
             gaps.add("whether the keys and unique values from line " + operation.line()
                     + " on are repeated, because that needs more memory (BLOCKDB_JAVA_OPTS=-Xmx...)");
         }
@@ -335,7 +365,11 @@ public final class DryRunTarget implements ImportTarget {
         return own;
     }
 
-    /** The state of each operation's key before it. A stored key that is not looked up counts as absent. */
+    /**
+     * Returns, for each operation, the state (absent, value hash or erased) that its key has before the operation. A
+     * key that the dry run has not written is read from the database if {@code lookUp} accepts the operation, and
+     * otherwise counts as absent.
+     */
     private long[] states(List<OperationLine> operations, Predicate<OperationLine> lookUp) throws IOException {
         long[] states = new long[operations.size()];
         Map<TableName, List<Integer>> unknown = new HashMap<>();
@@ -350,8 +384,8 @@ public final class DryRunTarget implements ImportTarget {
         }
         for (Map.Entry<TableName, List<Integer>> table : unknown.entrySet()) {
             List<Integer> numbers = table.getValue();
-            List<Long> stored =
-                    stored(table.getKey(), numbers.stream().map(operations::get).toList());
+            List<Long> stored = storedStates(
+                    table.getKey(), numbers.stream().map(operations::get).toList());
             for (int i = 0; i < numbers.size(); i++) {
                 states[numbers.get(i)] = stored.get(i);
             }
@@ -359,7 +393,7 @@ public final class DryRunTarget implements ImportTarget {
         return states;
     }
 
-    private List<Long> stored(TableName table, List<OperationLine> operations) throws IOException {
+    private List<Long> storedStates(TableName table, List<OperationLine> operations) throws IOException {
         if (db != null && !unreadable.contains(table)) {
             try {
                 return NewestRevisions.of(db.now(), operations, (operation, found) -> state(found));
@@ -382,7 +416,8 @@ public final class DryRunTarget implements ImportTarget {
         return value == null ? ERASED + 2 * Math.max(0, stored.erasureSequence()) : state(value, stored.expiresAt());
     }
 
-    private static long after(OperationLine operation) {
+    /** Returns the state (absent or value hash) that the operation leaves its key in. */
+    private static long stateAfter(OperationLine operation) {
         return operation.delete() ? ABSENT : state(operation.value(), operation.expiresAt());
     }
 

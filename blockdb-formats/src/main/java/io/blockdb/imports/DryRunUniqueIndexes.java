@@ -13,19 +13,27 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The unique indexes of a dry run. A <i>claim</i> is a hash of an index and of what a value has in its fields. Of an
- * array, only one element counts.
+ * Simulates unique indexes for a dry run, using hashes instead of the values. A <i>claim</i> is a hash of an index and
+ * of a record's values in the indexed fields. If such a field is an array, only one element is considered.
  *
- * <p>It remembers the claim of each key, and the last key that had each claim. A claim is taken while both agree.
+ * <p>Two mappings share one hash table: from each key to its current claim, and from each claim to the last key that
+ * made it. A claim is held only while both mappings agree, so a stale claim never has to be removed.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class DryRunUniqueIndexes {
-    /** The claim of a value that lacks a field. Other claims are odd. */
+    /**
+     * Stands in for the hash of the indexed fields if a record has no value or lacks one of those fields, and so is not
+     * in the index. It cannot equal a real hash, because those are odd.
+     */
     private static final long NONE = 2;
 
     private record UniqueIndex(IndexInfo index, Query byFields) {
-        /** The search orders values by the same bytes that the index compares. */
+        /**
+         * Returns an odd hash of the value's indexed fields, or {@code NONE} if the value is null or lacks one of them.
+         * It hashes the sort position from a query ordered by those fields, which has the same bytes that the unique
+         * index compares.
+         */
         long claim(byte @Nullable [] value) {
             Hits.Hit hit =
                     byFields.match(new Revision(index.table(), new byte[0], 0, Revision.State.PRESENT, value, 0, -1));
@@ -38,53 +46,58 @@ final class DryRunUniqueIndexes {
     }
 
     private final List<UniqueIndex> indexes;
-    private final KeyHashTable memory;
+    private final KeyHashTable hashTable;
 
-    DryRunUniqueIndexes(List<IndexInfo> all, KeyHashTable memory) {
+    DryRunUniqueIndexes(List<IndexInfo> all, KeyHashTable hashTable) {
         this.indexes = all.stream()
                 .filter(IndexInfo::unique)
                 .map(index -> new UniqueIndex(index, Query.of(index.table()).order(index.fields())))
                 .toList();
-        this.memory = memory;
+        this.hashTable = hashTable;
     }
 
-    /** Whether a table has a unique index. */
+    /** Returns whether the table has a unique index. */
     boolean covers(TableName table) {
-        return !of(table).isEmpty();
+        return !indexesOf(table).isEmpty();
     }
 
-    private List<UniqueIndex> of(TableName table) {
+    private List<UniqueIndex> indexesOf(TableName table) {
         return indexes.stream().filter(each -> each.index.table().equals(table)).toList();
     }
 
-    /** @param value null if the key no longer has one */
+    /**
+     * Records a key's new value in all unique indexes of its table.
+     *
+     * @param value null if the key no longer has a value
+     */
     void remember(TableName table, byte[] key, byte @Nullable [] value) {
-        for (UniqueIndex unique : of(table)) {
+        for (UniqueIndex unique : indexesOf(table)) {
             long claim = unique.claim(value);
-            memory.put(unique.holder(key), claim);
+            hashTable.put(unique.holder(key), claim);
             if (claim != NONE) {
-                memory.put(claim, unique.holder(key));
+                hashTable.put(claim, unique.holder(key));
             }
         }
     }
 
     /**
-     * For each operation of a batch, the index that refuses it, or null. A key that the batch writes frees its claims.
+     * Returns, for each operation of a batch, the first unique index that the operation would violate, or null. The old
+     * values of keys that the batch writes cause no conflicts.
      */
     List<@Nullable IndexInfo> check(List<OperationLine> operations) {
         Set<Long> written = new HashSet<>();
         for (OperationLine operation : operations) {
-            of(operation.table()).forEach(unique -> written.add(unique.holder(operation.key())));
+            indexesOf(operation.table()).forEach(unique -> written.add(unique.holder(operation.key())));
         }
         Set<Long> claimed = new HashSet<>();
-        List<@Nullable IndexInfo> refusing = new ArrayList<>();
+        List<@Nullable IndexInfo> violated = new ArrayList<>();
         for (OperationLine operation : operations) {
             IndexInfo first = null;
             List<Long> claims = new ArrayList<>();
-            for (UniqueIndex unique : of(operation.table())) {
+            for (UniqueIndex unique : indexesOf(operation.table())) {
                 long claim = unique.claim(operation.delete() ? null : operation.value());
-                long holder = memory.get(claim);
-                boolean held = holder != 0 && memory.get(holder) == claim && !written.contains(holder);
+                long holder = hashTable.get(claim);
+                boolean held = holder != 0 && hashTable.get(holder) == claim && !written.contains(holder);
                 if (first == null && claim != NONE && (held || claimed.contains(claim))) {
                     first = unique.index;
                 }
@@ -93,8 +106,8 @@ final class DryRunUniqueIndexes {
             if (first == null) {
                 claimed.addAll(claims);
             }
-            refusing.add(first);
+            violated.add(first);
         }
-        return refusing;
+        return violated;
     }
 }

@@ -4,10 +4,10 @@ import io.blockdb.imports.rows.OperationLine;
 import java.util.Arrays;
 
 /**
- * Finds lines of an import that repeat the key and value of a recent line. It remembers at least the last 65,536 lines,
- * in 4 MB.
+ * Detects input lines that have the same table, key and value as a recent line, by comparing 64-bit hashes. It covers
+ * at least the last 65,536 lines, using two generations of hash tables that take 4 MB in total.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class DuplicateLineDetector {
     private static final int REMEMBERED = 1 << 16;
@@ -15,15 +15,21 @@ final class DuplicateLineDetector {
     private static final long FNV_OFFSET = 0xcbf29ce484222325L;
     private static final long FNV_PRIME = 0x100000001b3L;
 
-    /** A hash table with open addressing, at most half full: the hash of an operation, then the number of its line. */
+    /**
+     * The current generation of recent lines: an open-addressing hash table that is at most half full. Each slot has
+     * two elements, the hash of an operation and its line number. Line number 0 marks a free slot.
+     */
     private long[] young = new long[4 * REMEMBERED];
 
-    /** The table that was full before {@link #young} was started. */
+    /** The previous generation of recent lines: the hash table that had filled up when {@link #young} was started. */
     private long[] old = new long[4 * REMEMBERED];
 
     private int size;
 
-    /** Remembers an operation. Returns the first line that had the same key and value, or 0. */
+    /**
+     * Records an operation, and returns the number of the first line that had the same table, key and value, or 0 if no
+     * recent line had them.
+     */
     long earlier(OperationLine operation) {
         long hash = hash(operation);
         int slot = slot(young, hash);
@@ -32,9 +38,9 @@ final class DuplicateLineDetector {
         }
         long earlier = old[slot(old, hash) + 1];
         if (size == REMEMBERED) {
-            long[] forgotten = old;
+            long[] recycled = old;
             old = young;
-            young = forgotten;
+            young = recycled;
             Arrays.fill(young, 0);
             size = 0;
             slot = slot(young, hash);
@@ -45,7 +51,10 @@ final class DuplicateLineDetector {
         return earlier;
     }
 
-    /** The slot of a hash, or the free slot for it. */
+    /**
+     * Returns the array index of the slot that holds the hash, or of the free slot where the hash belongs (linear
+     * probing).
+     */
     private static int slot(long[] table, long hash) {
         int slot = (int) (hash >>> 32) & table.length - 2;
         while (table[slot + 1] != 0 && table[slot] != hash) {
@@ -58,17 +67,17 @@ final class DuplicateLineDetector {
         return add((hashOfKey(operation) ^ operation.key().length) * FNV_PRIME, operation.value());
     }
 
-    /** A hash of the table and the key. */
+    /** Returns a 64-bit hash of the operation's table and key. */
     static long hashOfKey(OperationLine operation) {
         return hash(operation.table().hashCode(), operation.key());
     }
 
-    /** A hash of a number and some bytes. */
+    /** Returns a 64-bit FNV-1a hash of the bytes, seeded with the number. */
     static long hash(long number, byte[] bytes) {
         return add((FNV_OFFSET ^ number) * FNV_PRIME, bytes);
     }
 
-    /** FNV-1a. */
+    /** Continues a 64-bit FNV-1a hash with further bytes. */
     private static long add(long begin, byte[] bytes) {
         long hash = begin;
         for (byte b : bytes) {

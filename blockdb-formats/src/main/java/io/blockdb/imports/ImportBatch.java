@@ -11,25 +11,28 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A part of the input of an import: operations that are committed together, and the lines between them that were
- * refused.
+ * A consecutive range of an import's input lines. It holds the operations that are committed together, and the invalid
+ * or skipped lines between them.
  *
- * <p>Threading: filled by one thread, then handed to another.
+ * <p>Not thread-safe. One thread fills a batch, and may then hand it to another.
  */
 public final class ImportBatch {
     static final String EXPIRED = "its entry has expired";
 
-    /** A line that cannot be written, and the reason. */
+    /** An input line that was rejected during parsing, and the error message. */
     record RefusedLine(long line, String reason) {}
 
     private final List<OperationLine> operations = new ArrayList<>();
-    /** For each operation, the bytes and the lines of the input that end with it. */
+    /**
+     * For each operation, the input position just after it, as a pair: the byte offset, and the number of lines
+     * completed by that offset.
+     */
     private final List<long[]> ends = new ArrayList<>();
 
     private final List<RefusedLine> refused = new ArrayList<>();
     private final List<SkippedLine> skipped = new ArrayList<>(0);
     private final KeySet keys = new KeySet();
-    private final Map<OperationLine, Long> repeated = new HashMap<>(0);
+    private final Map<OperationLine, Long> earlierLines = new HashMap<>(0);
     private WriteBatch writes = new WriteBatch();
     private @Nullable TableLine table;
     private long expired;
@@ -40,10 +43,13 @@ public final class ImportBatch {
     private long linesEnded;
     private long bytesRead;
 
-    /** Creates a batch without lines. */
+    /** Creates an empty batch. */
     public ImportBatch() {}
 
-    /** Whether the operation fits into this batch: there is room, and its key is not in the batch yet. */
+    /**
+     * Returns whether the operation can be added: the batch's keys and values would stay within {@code bytesMax}, and
+     * the batch does not write the same key already.
+     */
     boolean takes(OperationLine operation, long bytesMax) {
         return bytes + operation.size() <= bytesMax && !keys.contains(operation);
     }
@@ -57,14 +63,17 @@ public final class ImportBatch {
         operation.addTo(writes);
     }
 
-    /** Remembers that an earlier line had the same key and value as an operation of this batch. */
+    /** Records that an operation of this batch has the same key and value as an earlier input line. */
     void repeats(OperationLine operation, long earlierLine) {
-        repeated.put(operation, earlierLine);
+        earlierLines.put(operation, earlierLine);
     }
 
-    /** Number of an earlier line with the same key and value; 0 if no recent line has them. */
+    /**
+     * Returns the number of an earlier line with the same key and value as the operation, or 0 if no recent line has
+     * them.
+     */
     long earlier(OperationLine operation) {
-        return repeated.getOrDefault(operation, 0L);
+        return earlierLines.getOrDefault(operation, 0L);
     }
 
     void refuse(long line, String reason) {
@@ -73,14 +82,14 @@ public final class ImportBatch {
         lastLine = line;
     }
 
-    /** Counts a line that is left out because its entry has expired. */
+    /** Records a line that is skipped because its expiry time has already passed. */
     void expire(long line) {
         lines++;
         expired++;
         skip(SkippedLine.skipped(line, EXPIRED));
     }
 
-    /** Remembers a line that is no record. It does not count as a line of the batch. */
+    /** Records a line that is skipped, such as a blank row or a footer. This does not increase {@link #lines}. */
     void skip(SkippedLine line) {
         skipped.add(line);
     }
@@ -89,13 +98,16 @@ public final class ImportBatch {
         return skipped;
     }
 
-    /** Sets the table that is created before the operations are written. */
+    /** Sets the table that the importer creates before it writes the batch's operations. */
     void table(TableLine line) {
         lines++;
         table = line;
     }
 
-    /** Sets how far the input was read at the end of this batch. */
+    /**
+     * Records the current input position as the end of this batch, and as the end of its last operation if that has no
+     * end yet.
+     */
     void end(long inputOffset, long inputLinesEnded, long fileBytesRead) {
         offset = inputOffset;
         linesEnded = inputLinesEnded;
@@ -105,7 +117,10 @@ public final class ImportBatch {
         }
     }
 
-    /** A batch of the operations {@code [from, to)}, which ends in the input where the last of them ends. */
+    /**
+     * Returns a new batch with the operations at indexes {@code [from, to)}. Its input position is the end of the last
+     * of those operations.
+     */
     ImportBatch part(int from, int to) {
         ImportBatch part = new ImportBatch();
         for (int i = from; i < to; i++) {
@@ -120,16 +135,16 @@ public final class ImportBatch {
         return operations;
     }
 
-    /** The operations in the form that the database takes. */
+    /** Returns the operations as a {@link WriteBatch} that can be committed. */
     WriteBatch writes() {
         return writes;
     }
 
-    /** Removes operations. The numbers are in ascending order. */
-    void leaveOut(List<Integer> numbers) {
-        for (int i = numbers.size() - 1; i >= 0; i--) {
-            operations.remove((int) numbers.get(i));
-            ends.remove((int) numbers.get(i));
+    /** Removes the operations at the given indexes, which must be in ascending order. */
+    void leaveOut(List<Integer> indexes) {
+        for (int i = indexes.size() - 1; i >= 0; i--) {
+            operations.remove((int) indexes.get(i));
+            ends.remove((int) indexes.get(i));
         }
         writes = new WriteBatch();
         for (OperationLine operation : operations) {
@@ -150,29 +165,35 @@ public final class ImportBatch {
         return expired;
     }
 
-    /** Number of lines or rows, without empty ones. */
+    /**
+     * Returns the number of input lines (or rows) with an operation, a table definition, an error or an expired record.
+     * Blank rows and skipped footers are not counted.
+     */
     public long lines() {
         return lines;
     }
 
-    /** Number of the last line that has an operation or was refused. */
+    /**
+     * Returns the number of the batch's last input line that has an operation or was rejected during parsing; 0 if
+     * there is none.
+     */
     long lastLine() {
         return lastLine;
     }
 
-    /** Bytes of the input up to the end of the batch. */
+    /** Returns the byte offset in the (decompressed) input at which the batch ends. */
     public long offset() {
         return offset;
     }
 
-    /** Lines of the input that end before {@link #offset}. */
+    /** Returns the number of input lines that end at or before {@link #offset}. */
     public long linesEnded() {
         return linesEnded;
     }
 
     /**
-     * Bytes of the file that were read up to the end of the batch. If the file is compressed, these are compressed
-     * bytes.
+     * Returns how many bytes of the file had been read when the batch ended, for progress reports. For a compressed
+     * file, these are compressed bytes.
      */
     public long bytesRead() {
         return bytesRead;

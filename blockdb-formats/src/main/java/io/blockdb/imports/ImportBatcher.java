@@ -20,11 +20,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Divides the input of an import into batches.
  *
- * <p>A batch ends when it is full, and before a key that it already has. A batch with the same key twice would be
- * refused, but in a versioned table two puts of a key are two revisions. It also ends before a footer. So the journal
- * does not count the footer as read, and the next run can treat it in another way.
+ * <p>A batch ends when it is full, or before a key that it already contains. The database rejects a batch that writes a
+ * key twice, whereas two batches add two revisions to a versioned table. A table definition gets a batch of its own. A
+ * batch also ends before a footer row, so that the saved resume position stays ahead of the footer, and a later run can
+ * handle the footer with other options.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class ImportBatcher {
     private final OperationInput input;
@@ -32,15 +33,17 @@ public final class ImportBatcher {
     private final InstantSource clock;
     private final int batchSize;
     private final long batchBytes;
-    private final DuplicateLineDetector recent = new DuplicateLineDetector();
-    private final Queue<ImportBatch> full = new ArrayDeque<>();
+    private final DuplicateLineDetector duplicates = new DuplicateLineDetector();
+    private final Queue<ImportBatch> finished = new ArrayDeque<>();
     private ImportBatch batch = new ImportBatch();
     private boolean exhausted;
 
     /**
-     * @param bytesRead returns how many bytes of the file were read, for the progress
-     * @param batchSize the most lines in a batch
-     * @param batchBytes the most bytes of keys and values in a batch of several operations
+     * Creates a batcher that reads from the input's current position.
+     *
+     * @param bytesRead returns how many bytes of the file have been read, for progress reports
+     * @param batchSize the maximum number of lines in a batch
+     * @param batchBytes the maximum size of a batch's keys and values, which only a single large operation may exceed
      */
     public ImportBatcher(
             OperationInput input, LongSupplier bytesRead, InstantSource clock, int batchSize, long batchBytes) {
@@ -51,39 +54,42 @@ public final class ImportBatcher {
         this.batchBytes = batchBytes;
     }
 
-    /** The next batch; null at the end. If it fails, the next call returns the lines before the failure. */
+    /**
+     * Returns the next batch, or null at the end of the input. If reading throws an exception, the following calls
+     * return the lines read before the failure, and then null.
+     */
     public @Nullable ImportBatch next() throws IOException {
-        while (full.isEmpty() && !exhausted) {
+        while (finished.isEmpty() && !exhausted) {
             exhausted = true;
             if (input.next()) {
-                line();
+                readLine();
                 exhausted = false;
             }
         }
         if (exhausted) {
-            cut();
+            finishBatch();
         }
-        return full.poll();
+        return finished.poll();
     }
 
-    private void line() throws IOException {
+    private void readLine() throws IOException {
         InputLine line;
         try {
             line = input.read();
         } catch (UsageException | AmbiguousCellException e) {
             batch.refuse(input.line(), String.valueOf(e.getMessage()));
-            ended();
+            endLine();
             return;
         }
         if (line instanceof SkippedLine other) {
-            leaveOut(other);
+            addSkipped(other);
             return;
         }
         if (line instanceof TableLine table) {
-            cut();
+            finishBatch();
             batch.table(table);
             batch.end(input.offset(), input.linesEnded(), bytesRead.getAsLong());
-            cut();
+            finishBatch();
             return;
         }
         OperationLine operation = (OperationLine) line;
@@ -91,25 +97,25 @@ public final class ImportBatcher {
             batch.expire(operation.line());
         } else {
             if (!batch.takes(operation, batchBytes)) {
-                cut();
+                finishBatch();
             }
             batch.add(operation);
-            long earlier = recent.earlier(operation);
+            long earlier = duplicates.earlier(operation);
             if (earlier != 0) {
                 batch.repeats(operation, earlier);
             }
         }
-        ended();
+        endLine();
     }
 
-    private void leaveOut(SkippedLine line) {
+    private void addSkipped(SkippedLine line) {
         if (line.kind() != SkippedLine.Kind.SKIPPED && !batch.operations().isEmpty()
                 || batch.skipped().size() >= WriteLimits.BATCH_OPERATIONS) {
-            cut();
+            finishBatch();
         }
         if (line.kind() == SkippedLine.Kind.DOUBTFUL) {
             batch.refuse(line.line(), line.reason());
-            ended();
+            endLine();
         } else {
             batch.skip(line);
         }
@@ -119,16 +125,16 @@ public final class ImportBatcher {
         return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
     }
 
-    private void ended() {
+    private void endLine() {
         batch.end(input.offset(), input.linesEnded(), bytesRead.getAsLong());
         if (batch.lines() == batchSize) {
-            cut();
+            finishBatch();
         }
     }
 
-    private void cut() {
+    private void finishBatch() {
         if (batch.lines() > 0 || !batch.skipped().isEmpty()) {
-            full.add(batch);
+            finished.add(batch);
             batch = new ImportBatch();
         }
     }

@@ -13,55 +13,59 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * What an import needs of a database. A call that the user may not make fails with the code {@code FORBIDDEN}.
+ * The database operations that an import needs, which the command line and the server both provide. A call for which
+ * the user lacks permission fails with the error code {@code FORBIDDEN}.
  *
- * <p>Threading: one thread at a time.
+ * <p>Implementations need not be thread-safe.
  */
 public interface ImportDatabase {
-    /** The entries and tables, for reading. */
+    /** Returns the store to read entries and tables from. */
     Store store() throws IOException;
 
-    /** The same, for writing. */
+    /** Returns the store to write to. */
     default Store writable() throws IOException {
         return store();
     }
 
     /**
-     * Writes a batch, whole or not at all, and returns when it is durable.
+     * Writes a batch atomically, and returns once it is durable.
      *
-     * @throws io.blockdb.db.RefusedException if the rules refuse it; nothing was written
+     * @throws io.blockdb.db.RefusedException if the database rejects the batch; nothing was written
      */
     default Commit write(WriteBatch batch) throws IOException {
         return Task.await(writable().write(batch, Runnable::run)).commit();
     }
 
-    /** As {@link Store#define(Operation, String)}. */
+    /**
+     * Applies one schema change, such as the creation of a table, and returns once it is durable. See
+     * {@link Store#define(Operation, String)}.
+     */
     default Commit define(Operation definition) throws IOException {
         return writable().define(definition, "");
     }
 
-    /** The database as it is now, or as an open transaction sees it. */
+    /** Returns a snapshot of the database's current state, or the view of the open transaction if there is one. */
     default StoreSnapshot now() throws IOException {
         return read(ReadPoint.NOW);
     }
 
     /**
-     * The database at a moment.
+     * Returns a snapshot of the database at a point in time.
      *
-     * @throws IllegalArgumentException if there is no such moment
+     * @throws IllegalArgumentException if the database has no such point in time
      */
     default StoreSnapshot read(ReadPoint at) throws IOException {
         return Task.await(store().read(at));
     }
 
-    /** The tables, sorted by name. */
+    /** Returns the database's tables, sorted by name. */
     default List<TableInfo> tables() throws IOException {
         return now().tables(false).stream().map(StoreSnapshot.Table::info).toList();
     }
 
-    /** The declared indexes, sorted by table and name. */
+    /** Returns the declared secondary indexes, sorted by table and name. */
     List<IndexInfo> indexes() throws IOException;
 
-    /** Whether the keys are spread over several ledgers. */
+    /** Returns whether the database is sharded, so that its keys are spread over several ledgers. */
     boolean spansShards() throws IOException;
 }

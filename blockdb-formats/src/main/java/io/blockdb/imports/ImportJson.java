@@ -12,11 +12,14 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/** Writes the parts of an import's report, which are the same for the command line and the server. */
+/** Writes the parts of an import's JSON report that the command line and the server have in common. */
 public final class ImportJson {
     private ImportJson() {}
 
-    /** Writes the fields that say how the file is read. */
+    /**
+     * Writes the fields that describe how the file is parsed: format, encoding, sheet, separator, header line and
+     * column types.
+     */
     public static void layout(JsonGenerator json, ImportLayout layout) throws IOException {
         json.writeStringField("format", layout.format().toString());
         json.writeStringField("encoding", layout.encoding().name());
@@ -42,7 +45,7 @@ public final class ImportJson {
         }
     }
 
-    /** Writes an element of {@code rows}. */
+    /** Writes the outcome of one input line, as an element of the report's {@code rows} array. */
     public static void row(JsonGenerator json, Outcome outcome) throws IOException {
         json.writeStartObject();
         json.writeNumberField("line", outcome.line());
@@ -67,7 +70,10 @@ public final class ImportJson {
         json.writeEndObject();
     }
 
-    /** Writes the fields that count the lines. */
+    /**
+     * Writes the totals of an import: the number of lines for each outcome, the tables written to, and any repeated
+     * keys.
+     */
     public static void counts(JsonGenerator json, Importer importer) throws IOException {
         json.writeNumberField("lines", importer.lines());
         json.writeNumberField("imported", importer.imported());
@@ -82,7 +88,10 @@ public final class ImportJson {
         }
     }
 
-    /** Writes what only a dry run knows: how many stored records would be replaced, and what it could not check. */
+    /**
+     * Writes the fields that only a dry run reports: how many stored records would be replaced, and which checks could
+     * not be performed.
+     */
     public static void forecast(JsonGenerator json, long replacing, List<String> gaps) throws IOException {
         if (replacing > 0) {
             json.writeNumberField("replacing", replacing);

@@ -7,31 +7,38 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * What an {@link Importer} writes to: a database, or a {@link DryRunTarget} of it.
+ * The destination of an {@link Importer}'s writes: a database, or a {@link DryRunTarget} that simulates one.
  *
- * <p>Threading: one thread at a time.
+ * <p>Implementations need not be thread-safe.
  */
 public interface ImportTarget {
     /**
-     * Creates a table; false if it was already there.
+     * Creates the table, and returns true, or returns false if the table already exists.
      *
-     * @throws io.blockdb.db.RefusedException if it exists with other properties
+     * @throws io.blockdb.db.RefusedException if the table exists with other properties
      */
     boolean create(TableLine table) throws IOException;
 
     boolean isVersioned(TableName table) throws IOException;
 
-    /** The numbers of the operations that would change nothing in a versioned table, in ascending order. */
+    /**
+     * Returns the list indexes, in ascending order, of the operations that would change nothing in a versioned table:
+     * puts of the current value, and deletes of absent keys.
+     */
     List<Integer> unchanged(List<OperationLine> operations) throws IOException;
 
     /**
-     * Writes a batch, whole or not at all.
+     * Writes a batch atomically.
      *
-     * @return empty if it was written. If it was already there, for each operation whether this import wrote it
-     * @throws io.blockdb.db.RefusedException if the rules refuse it
+     * @return an empty list if the batch was written now. If the database already had the whole batch, one flag per
+     *     operation, which is true if this same import wrote the existing entry
+     * @throws io.blockdb.db.RefusedException if the database rejects the batch
      */
     List<Boolean> write(ImportBatch batch) throws IOException;
 
-    /** For each put whose key a write-once table already has, whether this import wrote that entry. */
+    /**
+     * Returns, for each of the given puts, whether this same import wrote the entry that a write-once table already has
+     * for its key.
+     */
     List<Boolean> wrote(List<OperationLine> stored) throws IOException;
 }

@@ -8,23 +8,38 @@ import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
 
-/** The entries that a run of an import has written. Others may have written some of them. */
+/**
+ * The range of ledger entries from the first to the last batch that a run of an import has written. It distinguishes a
+ * duplicate line within the file from a record of an earlier import. The range also includes any entries that
+ * concurrent writers added in between.
+ */
 public sealed interface ImportedRange {
-    /** For a run that begins now. */
+    /** Returns the empty range, for an import that starts now. */
     static ImportedRange nothing(ImportDatabase db) throws IOException {
         return db.spansShards() ? new InShards(db.now().cut(), 0, -1) : new InLedger(0, -1);
     }
 
-    /** Adds the entries of the next batch. */
+    /** Returns this range, extended to include a newly committed batch. */
     ImportedRange and(Commit commit);
 
-    /** Whether it contains the entry of one operation of a batch that was already there. */
+    /**
+     * Returns whether this range contains the stored entry for one operation of a batch that the database already had.
+     *
+     * @param existing the earlier commit that the batch repeats
+     * @param operation the index of the operation in the batch
+     */
     boolean contains(Commit existing, int operation);
 
-    /** For each put whose key a write-once table has already, whether it contains that entry. */
+    /**
+     * Returns, for each of the given puts, whether this range contains the entry that a write-once table already has
+     * for its key.
+     */
     List<Boolean> contains(ImportDatabase db, List<OperationLine> stored) throws IOException;
 
-    /** The sequences from {@code first} to {@code last}. */
+    /**
+     * The range in an unsharded database: the sequence numbers from {@code first} to {@code last}, inclusive. It is
+     * empty if {@code last} is -1.
+     */
     record InLedger(long first, long last) implements ImportedRange {
         @Override
         public ImportedRange and(Commit commit) {
@@ -49,10 +64,12 @@ public sealed interface ImportedRange {
     }
 
     /**
-     * What a cut before the run lacks. Sequences do not help, because each shard counts its own.
+     * The range in a sharded database: the entries that are not in a cross-shard snapshot from before the run. Sequence
+     * numbers cannot delimit it, because each shard has its own.
      *
-     * @param first the time of the first batch
-     * @param last the time of the last batch, or -1
+     * @param before the cross-shard snapshot from before the run's first batch
+     * @param first the commit time of the first batch, in microseconds since the epoch
+     * @param last the commit time of the last batch, or -1 if the range is empty
      */
     record InShards(Cut before, long first, long last) implements ImportedRange {
         @Override

@@ -19,45 +19,51 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the batches of an import to its target.
+ * Writes the batches of an import to an {@link ImportTarget}, and counts the outcome of each input line.
  *
- * <p>If a batch is refused, it is written again without the operations that the refusal names, until it is accepted. So
- * all valid operations of a batch are committed together. Their request id says how far the import has come, and keeps
- * a batch from being written twice. A writer who may not read is not told which operation was refused, so
- * its batch is written in parts.
+ * <p>A rejected batch is retried without the operations that the rejection identifies, until it is accepted. All its
+ * valid operations are therefore committed together. The batch's request id records the import's progress, and makes
+ * the write idempotent. If a rejection does not identify the operations, for example because the writer lacks read
+ * permission, the batch is split and written in parts.
  *
- * <p>If a write-once table already has the key and value of a line, another import wrote them, or an earlier line of
- * this import did. The second case is a failure: the line may be another event that only looks the same, such as a
- * second purchase. {@link ImportTarget#wrote} tells the cases apart, and for recent lines
- * {@link ImportBatch#earlier}.
+ * <p>A write-once table may already have the key and value of a line. If another import wrote them, the line counts as
+ * already there. If an earlier line of this import did, the line fails, because it may be a distinct event that only
+ * looks the same, such as a second purchase. {@link ImportTarget#wrote} distinguishes the two cases, and so does
+ * {@link ImportBatch#earlier} for recent lines.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class Importer {
-    /** Gets the progress and the failures of an import. */
+    /** Receives the progress of an import, and the lines that it does not write. */
     public interface Listener {
-        /** A line was left out. */
+        /** Reports a line that could not be written because of an error. */
         void failed(long line, String reason);
 
-        /** A line was not written, and that is no failure. */
+        /** Reports a line that was skipped without an error, such as a blank row or a record that is already stored. */
         void skipped(SkippedLine line);
 
-        /** Everything up to the end of this batch was handled. It has lost its refused operations. */
+        /**
+         * Reports that all input up to the end of the batch has been processed. The operations that were rejected or
+         * already stored have been removed from the batch.
+         */
         void reached(ImportBatch batch) throws IOException;
     }
 
-    /** Makes the request ids that say how far the import has come. */
+    /**
+     * Generates the request ids of batches. Each id encodes the import's progress, so that an interrupted import can
+     * resume.
+     */
     public interface Journal {
         /**
-         * The id of a batch.
+         * Returns the request id for a batch.
          *
-         * @param failed how many lines up to its end could not be written
-         * @param firstFailed number of the first of these; 0: there is none
+         * @param failed the number of lines that have failed from the start of the input to the end of the batch
+         * @param firstFailed the number of the first failed line, or 0 if none has failed
          */
         byte[] requestId(ImportBatch batch, long failed, long firstFailed);
     }
 
-    /** A line cannot be written, and the import is strict. */
+    /** Thrown when an import in strict mode stops at a line that cannot be written. */
     public static final class StoppedException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -88,7 +94,7 @@ public final class Importer {
     private final RepeatedKeyCounter repeatedKeys;
     private final Set<TableName> tables = new LinkedHashSet<>();
 
-    /** The lines of the current batch that have failed. */
+    /** The numbers of the input lines that have failed in the current batch. */
     private final List<Long> failedInBatch = new ArrayList<>();
 
     private long lines;
@@ -100,16 +106,21 @@ public final class Importer {
     private long linesEnded;
 
     /**
-     * @param journal null: batches have no request ids
+     * Creates an importer that tracks repeated keys only on the heap, and so may miss some in a large file.
+     *
+     * @param journal generates the request ids; null to write batches without them
      * @param strict whether to stop at the first line that cannot be written
-     * @param skipUnchanged whether to leave out operations that change nothing in a versioned table
+     * @param skipUnchanged whether to skip operations that would change nothing in a versioned table
      */
     public Importer(
             ImportTarget target, @Nullable Journal journal, boolean strict, boolean skipUnchanged, Listener listener) {
         this(target, journal, strict, skipUnchanged, listener, null);
     }
 
-    /** Creates an importer that detects repeated keys in a file of any size, by spilling keys to {@code keySpill}. */
+    /**
+     * Creates an importer that can detect repeated keys in a file of any size, by spilling keys to {@code keySpill}
+     * unless that is null.
+     */
     public Importer(
             ImportTarget target,
             @Nullable Journal journal,
@@ -125,40 +136,44 @@ public final class Importer {
         this.listener = listener;
     }
 
-    /** Takes over the failures of the interrupted import that this one continues. */
+    /**
+     * Restores the failure count, and the number of the first failed line, from the interrupted import that this one
+     * resumes.
+     */
     public void continueAfter(long failedBefore, long firstFailedBefore) {
         failed = failedBefore;
         firstFailed = firstFailedBefore;
     }
 
-    /** Lines read, without blank ones. */
+    /** Returns the number of input lines processed, excluding blank rows and skipped footers. */
     public long lines() {
         return lines;
     }
 
-    /** Operations that were written. */
+    /** Returns the number of operations written, plus the number of tables created by table definition lines. */
     public long imported() {
         return imported;
     }
 
-    /** Operations whose entries were already there. */
+    /** Returns the number of lines that were skipped because the database already had their record or table. */
     public long existing() {
         return existing;
     }
 
-    /** Lines left out because their entries have expired. */
+    /** Returns the number of lines that were skipped because their expiry time had passed. */
     public long expired() {
         return expired;
     }
 
     /**
-     * Lines left out because they cannot be written, including those of the interrupted import that this one continues.
+     * Returns the number of lines that could not be written, including those of the interrupted import that this one
+     * resumes.
      */
     public long failed() {
         return failed;
     }
 
-    /** The lines that have the key of an earlier one. */
+    /** Returns the counter of input lines that repeat the key of an earlier line. */
     public RepeatedKeyCounter repeatedKeys() {
         return repeatedKeys;
     }
@@ -168,12 +183,12 @@ public final class Importer {
         return List.copyOf(tables);
     }
 
-    /** Number of the last line that was handled. */
+    /** Returns the number of the last input line that has been processed. */
     public long linesEnded() {
         return linesEnded;
     }
 
-    /** The counts, for people. */
+    /** Returns the counts as one human-readable line, such as "imported 10, already there 2, failed 0". */
     public String summary() {
         return "imported %s, already there %s, failed %s%s"
                 .formatted(
@@ -184,9 +199,9 @@ public final class Importer {
     }
 
     /**
-     * Writes a batch.
+     * Writes the valid operations of a batch, and reports the other lines to the listener.
      *
-     * @throws StoppedException if the import is strict and a line cannot be written; then no later line was written
+     * @throws StoppedException if the import is strict and a line cannot be written; no later line has been written
      */
     public void write(ImportBatch batch) throws IOException {
         long before = outcomes();
@@ -201,9 +216,9 @@ public final class Importer {
             create(table);
         }
         if (skipUnchanged && !batch.operations().isEmpty()) {
-            List<Integer> same = target.unchanged(batch.operations());
-            same.forEach(number -> alreadyThere(batch.operations().get(number)));
-            batch.leaveOut(same);
+            List<Integer> unchangedIndexes = target.unchanged(batch.operations());
+            unchangedIndexes.forEach(number -> alreadyThere(batch.operations().get(number)));
+            batch.leaveOut(unchangedIndexes);
         }
         if (!commit(batch)) {
             commitInParts(batch);
@@ -236,7 +251,10 @@ public final class Importer {
         }
     }
 
-    /** Commits a batch without its refused operations. Returns false if a refusal does not say which these are. */
+    /**
+     * Commits a batch, and retries it without the rejected operations until it is accepted or empty. Returns false if a
+     * rejection does not identify those operations exactly, so that the caller must split the batch.
+     */
     private boolean commit(ImportBatch batch) throws IOException {
         List<OperationLine> operations = batch.operations();
         while (!operations.isEmpty()) {
@@ -248,30 +266,32 @@ public final class Importer {
                 batch.writes().requestId(journal.requestId(batch, failedSoFar, failedSoFar == 0 ? 0 : firstFailed));
             }
             try {
-                List<Boolean> own = target.write(batch);
-                if (own.isEmpty()) {
+                List<Boolean> writtenByThisImport = target.write(batch);
+                if (writtenByThisImport.isEmpty()) {
                     imported += operations.size();
                     operations.forEach(operation -> tables.add(operation.table()));
                 }
-                for (int i = 0; i < own.size(); i++) {
-                    countExisting(batch, operations.get(i), own.get(i));
+                for (int i = 0; i < writtenByThisImport.size(); i++) {
+                    countExisting(batch, operations.get(i), writtenByThisImport.get(i));
                 }
-                if (!own.isEmpty()) {
-                    batch.leaveOut(numbers(0, own.size(), i -> true));
+                if (!writtenByThisImport.isEmpty()) {
+                    batch.leaveOut(indexesWhere(0, writtenByThisImport.size(), i -> true));
                 }
                 return true;
             } catch (RefusedException e) {
                 if (operations.size() > 1 && isInexact(e, operations)) {
                     return false;
                 }
-                batch.leaveOut(refused(batch, e));
+                batch.leaveOut(countRejected(batch, e));
             }
         }
         return true;
     }
 
     /**
-     * In a versioned table, a unique index may name a key's own revision because a refused row has claimed its value.
+     * Returns whether a rejection fails to identify the invalid operations exactly. It may list none. For a unique
+     * index on a versioned table it may also list too many: a key's new revision can conflict with a row of the same
+     * batch that is itself rejected.
      */
     private boolean isInexact(RefusedException e, List<OperationLine> operations) throws IOException {
         return switch (e.reason()) {
@@ -285,8 +305,9 @@ public final class Importer {
     }
 
     /**
-     * Finds the refused operations by trying parts, in their order. A part is halved after a refusal, and doubled after
-     * a commit. So a run of refused lines takes one request each, and a run of good ones takes only a few.
+     * Commits a batch in consecutive parts, to isolate invalid operations that the database does not identify. The part
+     * size is halved after a rejection, doubled after a commit, and reset to 1 after a failed line. Consecutive invalid
+     * lines therefore take one request each, and consecutive valid lines take only a few in total.
      */
     private void commitInParts(ImportBatch batch) throws IOException {
         List<OperationLine> operations = batch.operations();
@@ -304,22 +325,26 @@ public final class Importer {
                 from = to;
             } else {
                 size = part.operations().size() / 2;
-                Set<OperationLine> open = new HashSet<>(part.operations());
-                batch.leaveOut(numbers(from, to, i -> !open.contains(operations.get(i))));
+                Set<OperationLine> unresolved = new HashSet<>(part.operations());
+                batch.leaveOut(indexesWhere(from, to, i -> !unresolved.contains(operations.get(i))));
             }
         }
-        batch.leaveOut(numbers(0, from, i -> !accepted.contains(operations.get(i))));
+        batch.leaveOut(indexesWhere(0, from, i -> !accepted.contains(operations.get(i))));
     }
 
-    private static List<Integer> numbers(int from, int to, IntPredicate wanted) {
+    private static List<Integer> indexesWhere(int from, int to, IntPredicate wanted) {
         return IntStream.range(from, to).filter(wanted).boxed().toList();
     }
 
-    /** Counts the refused operations and returns their numbers. */
-    private List<Integer> refused(ImportBatch batch, RefusedException e) throws IOException {
+    /**
+     * Counts and reports the operations that the database has rejected, and returns their indexes in the batch. A
+     * rejection that lists no operation applies to all.
+     */
+    private List<Integer> countRejected(ImportBatch batch, RefusedException e) throws IOException {
         List<OperationLine> operations = batch.operations();
-        Set<Integer> reasons = new HashSet<>(e.operations());
-        List<Integer> named = numbers(0, operations.size(), i -> reasons.isEmpty() || reasons.contains(i));
+        Set<Integer> rejectedIndexes = new HashSet<>(e.operations());
+        List<Integer> named =
+                indexesWhere(0, operations.size(), i -> rejectedIndexes.isEmpty() || rejectedIndexes.contains(i));
         if (e.reason() == Reason.PARTLY_STORED) {
             countExisting(batch, named.stream().map(operations::get).toList());
             return named;
@@ -338,23 +363,28 @@ public final class Importer {
         return named;
     }
 
-    /** Counts operations whose entries are already there. */
+    /**
+     * Counts puts whose key and value are already stored. Each counts as already there, or as failed if it duplicates
+     * an earlier line of this import.
+     */
     private void countExisting(ImportBatch batch, List<OperationLine> operations) throws IOException {
-        List<Boolean> own = target.wrote(operations);
+        List<Boolean> writtenByThisImport = target.wrote(operations);
         for (int i = 0; i < operations.size(); i++) {
-            countExisting(batch, operations.get(i), own.get(i));
+            countExisting(batch, operations.get(i), writtenByThisImport.get(i));
         }
     }
 
     /**
-     * Counts an operation whose entry is already there.
+     * Counts a put whose key and value are already stored. It counts as already there, or as failed if it duplicates an
+     * earlier line of this import in a write-once table.
      *
-     * @param own whether this import wrote the existing entry
+     * @param writtenByThisImport whether this import wrote the existing entry
      */
-    private void countExisting(ImportBatch batch, OperationLine operation, boolean own) throws IOException {
+    private void countExisting(ImportBatch batch, OperationLine operation, boolean writtenByThisImport)
+            throws IOException {
         long earlier = batch.earlier(operation);
-        boolean repeated = earlier != 0 || own;
-        // A versioned table accepts every put. If an entry is already there, its batch was sent before.
+        boolean repeated = earlier != 0 || writtenByThisImport;
+        // A versioned table accepts every put, so an existing entry there means that the same batch was sent before.
         if (!repeated || target.isVersioned(operation.table())) {
             alreadyThere(operation);
             return;

@@ -5,10 +5,11 @@ import java.nio.LongBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A number for each key, by the hash of the key. A key takes 21 to 43 bytes. A table that outgrows its share of the
- * heap moves to a {@link SpillStorage}. If that is not possible, further keys are not remembered.
+ * A compact hash map from the 64-bit hash of a key to a non-zero {@code long}, called the key's state. Each key takes
+ * 21 to 43 bytes. When the map outgrows its heap budget, it moves to {@link SpillStorage}. If that is impossible,
+ * further keys are ignored and {@link #overflowed} returns true.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class KeyHashTable {
     private static final int SLOT_BYTES = 2 * Long.BYTES;
@@ -21,27 +22,34 @@ final class KeyHashTable {
 
     private int slots = 64;
 
-    /** Open addressing, at most three quarters full. A slot is a key and its state. A free slot has the state 0. */
+    /**
+     * The slots of the hash table, divided among buffers. The table uses open addressing, and is at most three quarters
+     * full. Each slot has two elements, a key hash and its state. State 0 marks a free slot.
+     */
     private LongBuffer[] chunks = {LongBuffer.allocate(2 * slots)};
 
     private int size;
     private boolean overflowed;
 
-    /** @param spill null to use only the heap */
+    /**
+     * Creates an empty map.
+     *
+     * @param spill provides memory beyond the heap budget; null to use only the heap
+     */
     KeyHashTable(long heapBytesMax, @Nullable SpillStorage spill) {
         this.heapSlotsMax = heapBytesMax / SLOT_BYTES;
         this.spill = spill;
     }
 
-    /** The state of a key; 0 if it has none. */
+    /** Returns the number stored for a key hash, or 0 if there is none. */
     long get(long key) {
         return stateAt(slot(key));
     }
 
     /**
-     * Sets the state of a key, if there is room for it.
+     * Stores a number for a key hash. A new key is ignored if the table is full and cannot grow.
      *
-     * @param state not 0
+     * @param state the number to store, which must not be 0
      */
     void put(long key, long state) {
         if (get(key) == 0) {
@@ -54,7 +62,7 @@ final class KeyHashTable {
         set(key, state);
     }
 
-    /** Whether a key could not be remembered. */
+    /** Returns whether any key has been ignored because the table could not grow. */
     boolean overflowed() {
         return overflowed;
     }
@@ -83,8 +91,9 @@ final class KeyHashTable {
         int chunkSlots = Math.min(2 * slots, CHUNK_SLOTS);
         LongBuffer[] larger = new LongBuffer[2 * slots / chunkSlots];
         for (int i = 0; i < larger.length; i++) {
-            LongBuffer chunk =
-                    2L * slots <= heapSlotsMax ? LongBuffer.allocate(2 * chunkSlots) : spilled(chunkSlots * SLOT_BYTES);
+            LongBuffer chunk = 2L * slots <= heapSlotsMax
+                    ? LongBuffer.allocate(2 * chunkSlots)
+                    : allocateSpill(chunkSlots * SLOT_BYTES);
             if (chunk == null) {
                 return false;
             }
@@ -103,8 +112,10 @@ final class KeyHashTable {
         return true;
     }
 
-    /** Allocates outside the heap. Returns null if there is no room. */
-    private @Nullable LongBuffer spilled(int bytes) {
+    /**
+     * Allocates a buffer in the spill storage. Returns null if there is no spill storage, or if the allocation fails.
+     */
+    private @Nullable LongBuffer allocateSpill(int bytes) {
         if (spill == null) {
             return null;
         }
@@ -115,7 +126,7 @@ final class KeyHashTable {
         }
     }
 
-    /** The slot of a key, or the free slot for it. */
+    /** Returns the index of the slot that holds the key, or of the free slot where the key belongs (linear probing). */
     private int slot(long key) {
         int slot = (int) (key * 0x9e3779b97f4a7c15L >>> 32) & slots - 1;
         while (stateAt(slot) != 0 && keyAt(slot) != key) {

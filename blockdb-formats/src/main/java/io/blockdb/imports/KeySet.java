@@ -3,9 +3,15 @@ package io.blockdb.imports;
 import io.blockdb.imports.rows.OperationLine;
 import java.util.Arrays;
 
-/** The keys that a batch writes, to see whether one is written twice. Grows with the batch; nothing is removed. */
+/**
+ * The set of (table, key) pairs that a batch writes, used to detect a key that would be written twice. It grows as
+ * needed, and does not support removal.
+ */
 public final class KeySet {
-    /** Open addressing; at most half full. */
+    /**
+     * An open-addressing hash table of operations, compared by table and key, that is at most half full. Null marks a
+     * free slot.
+     */
     private OperationLine[] slots = new OperationLine[64];
 
     private int size;
@@ -29,7 +35,10 @@ public final class KeySet {
         slots[slot] = operation;
     }
 
-    /** Where the key is, or would be. */
+    /**
+     * Returns the index of the slot that holds the operation's table and key, or of the free slot where they belong
+     * (linear probing).
+     */
     private static int slot(OperationLine[] slots, OperationLine operation) {
         int hash = (31 * operation.table().hashCode() + Arrays.hashCode(operation.key())) * 0x9e3779b9;
         int slot = hash >>> Integer.numberOfLeadingZeros(slots.length - 1);

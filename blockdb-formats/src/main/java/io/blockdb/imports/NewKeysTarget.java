@@ -18,19 +18,27 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * A database in which an import writes only keys that it has never had. So no record replaces a value, or revives a key
- * that was deleted, was erased or has expired. The {@link Importer} must skip what is {@link #unchanged}.
+ * An {@link ImportTarget} that writes only keys that the database has never had. An imported record therefore never
+ * replaces a value, and never revives a key that was deleted, was erased or has expired. The {@link Importer} must be
+ * configured to skip the operations that {@link #unchanged} returns.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class NewKeysTarget implements ImportTarget {
-    /** The bounds of a range are cut to this length, so that they fit into a URL. */
+    /**
+     * The maximum length of a key range's bounds in a request, in bytes. Longer keys are truncated, so that the request
+     * fits into a URL.
+     */
     private static final int BOUND_BYTES_MAX = 512;
 
     private final ImportDatabase db;
     private final DatabaseTarget target;
 
-    /** @param written the entries that this run of the import wrote before it was interrupted */
+    /**
+     * Creates a target that writes to the given database.
+     *
+     * @param written the entries that the import wrote before it was interrupted; an empty range for a new import
+     */
     public NewKeysTarget(ImportDatabase db, ImportedRange written) {
         this.db = db;
         this.target = new DatabaseTarget(db, written, Author.NONE);
@@ -46,7 +54,10 @@ public final class NewKeysTarget implements ImportTarget {
         return target.isVersioned(table);
     }
 
-    /** The numbers of the operations whose keys have ever been written. It takes about one request for each table. */
+    /**
+     * Returns the list indexes, in ascending order, of the operations whose keys have ever been written. This takes
+     * about one request per table.
+     */
     @Override
     public List<Integer> unchanged(List<OperationLine> operations) throws IOException {
         Map<TableName, NavigableMap<byte[], Integer>> tables = new HashMap<>();
@@ -58,7 +69,7 @@ public final class NewKeysTarget implements ImportTarget {
         List<Integer> written = new ArrayList<>();
         for (Map.Entry<TableName, NavigableMap<byte[], Integer>> table : tables.entrySet()) {
             NavigableMap<byte[], Integer> keys = table.getValue();
-            // Unlike a scan, a diff also lists the keys that are absent again.
+            // Query the range with a diff, because a scan would miss the keys that were written but are absent now.
             KeyRange range = KeyRange.between(
                     bound(keys.firstKey()),
                     KeyRange.prefix(bound(keys.lastKey())).to());
@@ -81,7 +92,10 @@ public final class NewKeysTarget implements ImportTarget {
         return Arrays.copyOf(key, Math.min(key.length, BOUND_BYTES_MAX));
     }
 
-    /** The batch is refused if somebody has put one of its keys after {@link #unchanged} has looked. */
+    /**
+     * Writes the batch on the condition that all its keys are absent. It is therefore rejected if another writer has
+     * put one of them since the call to {@link #unchanged}.
+     */
     @Override
     public List<Boolean> write(ImportBatch batch) throws IOException {
         for (OperationLine operation : batch.operations()) {

@@ -14,19 +14,20 @@ import java.util.TreeMap;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Looks up the keys of many operations with few requests to the database. */
+/** Looks up the current revisions for the keys of many operations, with one multi-get per table. */
 public final class NewestRevisions {
     private NewestRevisions() {}
 
     /**
-     * Returns a result for each operation. The stored values are not kept, because they may be large.
+     * Looks up each operation's key in a snapshot, and returns the results of a function, in the order of the
+     * operations. Only those results are retained, because the stored values may be large.
      *
-     * @param result takes an operation and the newest revision of its key, or null if the key is absent
+     * @param mapper receives an operation, and the newest revision of its key or null if the key is absent
      */
     public static <T> List<T> of(
-            StoreSnapshot moment,
+            StoreSnapshot snapshot,
             List<OperationLine> operations,
-            BiFunction<OperationLine, @Nullable Revision, T> result)
+            BiFunction<OperationLine, @Nullable Revision, T> mapper)
             throws IOException {
         Map<TableName, List<Integer>> tables = new HashMap<>();
         for (int i = 0; i < operations.size(); i++) {
@@ -35,15 +36,15 @@ public final class NewestRevisions {
         }
         Map<Integer, T> results = new TreeMap<>();
         for (Map.Entry<TableName, List<Integer>> table : tables.entrySet()) {
-            List<Integer> numbers = table.getValue();
-            numbers.sort((one, other) -> Arrays.compareUnsigned(
+            List<Integer> indexes = table.getValue();
+            indexes.sort((one, other) -> Arrays.compareUnsigned(
                     operations.get(one).key(), operations.get(other).key()));
             List<byte[]> keys =
-                    numbers.stream().map(number -> operations.get(number).key()).toList();
-            moment.getAll(
+                    indexes.stream().map(number -> operations.get(number).key()).toList();
+            snapshot.getAll(
                     table.getKey(),
                     keys,
-                    (found, i) -> results.put(numbers.get(i), result.apply(operations.get(numbers.get(i)), found)));
+                    (found, i) -> results.put(indexes.get(i), mapper.apply(operations.get(indexes.get(i)), found)));
         }
         return List.copyOf(results.values());
     }

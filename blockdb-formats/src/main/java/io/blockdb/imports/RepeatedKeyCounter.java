@@ -6,10 +6,10 @@ import io.blockdb.text.Text;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the lines that have the key of an earlier line. It remembers the first 786,432 keys, or fewer in a heap below
- * 128 MB.
+ * Counts the input lines that repeat the key of an earlier line. Without spill storage, it tracks only the first
+ * 786,432 keys, or fewer if the heap is smaller than 128 MB.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class RepeatedKeyCounter {
     private static final long MEMORY = Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 8);
@@ -18,7 +18,10 @@ public final class RepeatedKeyCounter {
     private long count;
     private String example = "";
 
-    /** Creates a counter that spills further keys to temporary storage, or forgets them if {@code spill} is null. */
+    /**
+     * Creates a counter that moves its keys to {@code spill} when they exceed the heap budget. If {@code spill} is
+     * null, the excess keys are not tracked.
+     */
     RepeatedKeyCounter(@Nullable SpillStorage spill) {
         this.firstLines = new KeyHashTable(MEMORY, spill);
     }
@@ -33,7 +36,10 @@ public final class RepeatedKeyCounter {
         }
     }
 
-    /** The message for a line whose key already has another value in a write-once table. */
+    /**
+     * Returns the error message for a line whose key already has a different value in a write-once table. It names the
+     * earlier input line with that key, if known.
+     */
     String duplicateKey(OperationLine operation) {
         long first = firstLines.get(DuplicateLineDetector.hashOfKey(operation));
         String key = Text.shown(operation.key());
@@ -51,7 +57,10 @@ public final class RepeatedKeyCounter {
         return count;
     }
 
-    /** The warning for a versioned table. */
+    /**
+     * Returns the warning about repeated keys for an import into a versioned table, where a later row supersedes an
+     * earlier one instead of failing.
+     */
     public String warning() {
         return "%s%s the key of an earlier row (%s), and only the last row of a key counts in searches and sums"
                 .formatted(

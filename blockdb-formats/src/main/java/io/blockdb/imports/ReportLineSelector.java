@@ -9,24 +9,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the lines that the report of an import shows: the first records, and every line that is not written. It hands
- * them on in order after each batch, so its memory is bounded.
+ * Selects the input lines that an import report shows: the first few records, and every line that is not written. It
+ * passes them to the report after each batch, in line order, so its memory use is bounded.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class ReportLineSelector implements Importer.Listener {
     private static final int RECORDS_SHOWN = 5;
 
     /**
-     * What happens to a line.
+     * What the import does with one input line.
      *
-     * @param action put, delete, skip or fail
-     * @param operation null if it is not written
+     * @param action "put", "delete", "skip" or "fail"
+     * @param operation null if the line is not written
+     * @param reason why the line is not written; empty if it is written
      */
     public record Outcome(
             long line, String action, @Nullable OperationLine operation, String reason) {}
 
-    /** Takes the lines. */
+    /** Receives the outcomes of the selected input lines. */
     public interface Report {
         void add(Outcome outcome) throws IOException;
     }
@@ -50,7 +51,10 @@ public final class ReportLineSelector implements Importer.Listener {
         outcomes.add(new Outcome(line.line(), "skip", null, line.reason()));
     }
 
-    /** Shows the first records, and the first one that reveals a wrong encoding. */
+    /**
+     * Reports the batch's outcomes. Of the written records, it includes the import's first five, and the first with
+     * non-ASCII text, which would reveal a wrong character encoding.
+     */
     @Override
     public void reached(ImportBatch batch) throws IOException {
         for (OperationLine operation : batch.operations()) {
@@ -73,7 +77,10 @@ public final class ReportLineSelector implements Importer.Listener {
         return true;
     }
 
-    /** Hands on the lines that no batch has completed. */
+    /**
+     * Passes all buffered outcomes to the report, in line order. Callers need this for lines that no completed batch
+     * follows.
+     */
     public void flush() throws IOException {
         outcomes.sort(Comparator.comparingLong(Outcome::line));
         for (Outcome outcome : outcomes) {

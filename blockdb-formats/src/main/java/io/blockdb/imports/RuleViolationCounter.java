@@ -9,24 +9,24 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Counts the puts that the rules of their tables would refuse.
+ * Counts, for each table, the puts whose values violate the table's constraint.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class RuleViolationCounter {
     private final Map<TableName, ValueRule> rules = new HashMap<>();
     private final Map<TableName, Long> counts = new TreeMap<>();
 
     /**
-     * Gives a table its rule.
+     * Sets the constraint that a table's values are checked against.
      *
-     * @throws IllegalArgumentException if the condition cannot be read
+     * @throws IllegalArgumentException if the condition cannot be parsed
      */
     public void require(TableName table, String condition) {
         rules.put(table, new ValueRule(table, condition));
     }
 
-    /** Compares a put with the rule of its table. */
+    /** Checks a put against the constraint of its table, if there is one, and counts a violation. */
     public void add(OperationLine put) {
         ValueRule rule = rules.get(put.table());
         if (rule != null && rule.violation(put.value()) != null) {
@@ -34,7 +34,7 @@ public final class RuleViolationCounter {
         }
     }
 
-    /** The tables that have violations, sorted by name, and how many each has. */
+    /** Returns the number of violations for each table that has any, sorted by table name. */
     public Map<TableName, Long> counts() {
         return Collections.unmodifiableMap(counts);
     }

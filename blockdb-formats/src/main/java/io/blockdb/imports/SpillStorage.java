@@ -3,12 +3,12 @@ package io.blockdb.imports;
 import java.io.IOException;
 import java.nio.LongBuffer;
 
-/** Provides memory outside the heap for the keys of a dry run. */
+/** Provides off-heap memory for the key hashes that a dry run tracks, once they exceed their heap budget. */
 public interface SpillStorage {
     /**
-     * Returns a buffer of zeros, which is released when it becomes unreachable.
+     * Allocates a zero-filled buffer, which is released when it becomes unreachable.
      *
-     * @throws IOException if there is no room for it
+     * @throws IOException if there is not enough space
      */
     LongBuffer allocate(int bytes) throws IOException;
 }

@@ -10,9 +10,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which tables are versioned; the database is asked once.
+ * Caches which tables are versioned, so that an import lists the database's tables only once.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class TablePolicies {
     private final ImportDatabase db;
@@ -22,12 +22,12 @@ public final class TablePolicies {
         this.db = db;
     }
 
-    /** Makes the next call ask the database again, after a table was created. */
+    /** Invalidates the cache. Call this whenever a table is created. */
     public void forget() {
         versioned = null;
     }
 
-    /** Whether a table is versioned. Also true if the user may not list the tables. */
+    /** Returns whether the table is versioned. Also returns true if the user lacks permission to list the tables. */
     public boolean isVersioned(TableName table) throws IOException {
         Set<TableName> known = versioned;
         if (known == null) {

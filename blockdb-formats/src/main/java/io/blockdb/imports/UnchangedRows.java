@@ -9,10 +9,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the operations that would change nothing in a versioned table: puts of the newest value, and deletes of absent
- * keys. In write-once tables the database itself finds them.
+ * Finds the operations that would change nothing in a versioned table: puts of the current value and expiry time, and
+ * deletes of absent keys. Write-once tables need no such lookup, because the database itself detects repeated puts
+ * there.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class UnchangedRows {
     private final ImportDatabase db;
@@ -23,23 +24,25 @@ final class UnchangedRows {
         this.policies = policies;
     }
 
-    /** Returns the numbers of these operations in ascending order. */
+    /**
+     * Returns the list indexes, in ascending order, of the operations that would change nothing in a versioned table.
+     */
     List<Integer> find(List<OperationLine> operations) throws IOException {
-        List<Integer> numbers = new ArrayList<>();
+        List<Integer> versionedIndexes = new ArrayList<>();
         for (int i = 0; i < operations.size(); i++) {
             if (policies.isVersioned(operations.get(i).table())) {
-                numbers.add(i);
+                versionedIndexes.add(i);
             }
         }
-        if (numbers.isEmpty()) {
-            return numbers;
+        if (versionedIndexes.isEmpty()) {
+            return versionedIndexes;
         }
         List<Boolean> same = NewestRevisions.of(
-                db.now(), numbers.stream().map(operations::get).toList(), UnchangedRows::isUnchanged);
+                db.now(), versionedIndexes.stream().map(operations::get).toList(), UnchangedRows::isUnchanged);
         List<Integer> unchanged = new ArrayList<>();
-        for (int i = 0; i < numbers.size(); i++) {
+        for (int i = 0; i < versionedIndexes.size(); i++) {
             if (same.get(i)) {
-                unchanged.add(numbers.get(i));
+                unchanged.add(versionedIndexes.get(i));
             }
         }
         return unchanged;

@@ -16,10 +16,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All work that needs the ledger: it creates the tables, runs the relay, and loads the tables that were never compared.
- * That happens in the background and is retried, so the application starts while the ledger is down.
+ * Performs the work of an {@link EntityHistory} that needs the ledger. It creates the ledger's tables, starts the
+ * outbox relay, and runs the initial load for tables that have never been reconciled. These steps run on a background
+ * thread and are retried every 5 seconds, so the application can start while the ledger is unavailable.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 final class Delivery implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger(Delivery.class.getName());
@@ -27,8 +28,8 @@ final class Delivery implements AutoCloseable {
     private static final long RETRY_MILLIS = 5_000;
     private static final long CLOSE_MILLIS = 10_000;
 
-    /** A reconciliation waits so long for a relay that has a problem. */
-    private static final Duration STALL_MAX = Duration.ofMinutes(1);
+    /** The relay lag beyond which a reconciliation fails instead of waiting, if the relay also reports an error. */
+    private static final Duration RELAY_STALL_MAX = Duration.ofMinutes(1);
 
     private final Outbox outbox;
     private final RowOutbox rows;
@@ -37,8 +38,8 @@ final class Delivery implements AutoCloseable {
     private final Thread thread = DaemonThreads.named("blockdb-initial-load").newThread(this::load);
     private final CountDownLatch closed = new CountDownLatch(1);
 
-    /** Lets one reconciliation run at a time. */
-    private final Object comparing = new Object();
+    /** The lock that allows only one reconciliation or initial load to run at a time. */
+    private final Object reconciliationLock = new Object();
 
     @GuardedBy("this")
     private @Nullable Relay relay;
@@ -74,7 +75,7 @@ final class Delivery implements AutoCloseable {
         try {
             Relay running = prepare();
             problem = null;
-            synchronized (comparing) {
+            synchronized (reconciliationLock) {
                 List<RecordedTable> missing = tables.stream()
                         .filter(table -> !rows.wasCompared(table.name()))
                         .toList();
@@ -90,14 +91,17 @@ final class Delivery implements AutoCloseable {
         }
     }
 
-    private void report(String found) {
-        if (!found.equals(problem) && closed.getCount() > 0) {
-            LOG.log(Level.WARNING, "The history of the entities waits: " + found);
+    private void report(String message) {
+        if (!message.equals(problem) && closed.getCount() > 0) {
+            LOG.log(Level.WARNING, "The history of the entities waits: " + message);
         }
-        problem = found;
+        problem = message;
     }
 
-    /** Makes sure that the ledger has usable tables, and that the relay runs. */
+    /**
+     * Creates any missing ledger tables, checks that they can record SQL rows, and returns the relay, starting it if
+     * necessary.
+     */
     private Relay prepare() {
         rows.createLedgerTables(tables.stream().map(RecordedTable::name).toList());
         synchronized (this) {
@@ -112,15 +116,15 @@ final class Delivery implements AutoCloseable {
     void reconcile() {
         requireOpen();
         Relay running = prepare();
-        synchronized (comparing) {
+        synchronized (reconciliationLock) {
             compare(tables, running);
         }
         loaded = true;
         problem = null;
     }
 
-    private void compare(List<RecordedTable> some, Relay running) {
-        new Reconciliation(rows, this::requireOpen, () -> pause(running)).run(some);
+    private void compare(List<RecordedTable> tablesToCompare, Relay running) {
+        new Reconciliation(rows, this::requireOpen, () -> pause(running)).run(tablesToCompare);
     }
 
     private void requireOpen() {
@@ -139,7 +143,7 @@ final class Delivery implements AutoCloseable {
             throw new IllegalStateException("the reconciliation was interrupted", e);
         }
         Relay.Status status = running.status();
-        if (status.problem() != null && status.lag().compareTo(STALL_MAX) > 0) {
+        if (status.problem() != null && status.lag().compareTo(RELAY_STALL_MAX) > 0) {
             throw new LedgerException(
                     LedgerException.Reason.UNAVAILABLE,
                     "the rows cannot be compared while the relay waits: " + status.problem(),
@@ -162,8 +166,8 @@ final class Delivery implements AutoCloseable {
             closed.countDown();
             running = relay;
             if (running == null) {
-                // So far the thread has only called the ledger. An interrupt in a JDBC driver could close the source's
-                // files.
+                // Interrupt the loader only before the relay exists, when it has made no JDBC call yet. An interrupt
+                // inside a JDBC driver could close the files of an embedded SQL database.
                 thread.interrupt();
             }
         }

@@ -21,8 +21,9 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records in a ledger the rows that Hibernate writes, with their users. Spring Boot creates this bean from the
- * properties {@code blockdb.*}. Without it:
+ * Records an audit history of the SQL rows that Hibernate writes, including the user who made each change, in a BlockDB
+ * ledger. Spring Boot creates this bean from the {@code blockdb.*} properties. Without Spring Boot, set it up like
+ * this:
  *
  * <pre>{@code
  * EntityHistory history = EntityHistory.builder(dataSource, ledger).entities("Invoice").build();
@@ -30,13 +31,15 @@ import org.jspecify.annotations.Nullable;
  * history.start();
  * }</pre>
  *
- * <p>Each SQL table gets a table in the ledger, and each row a record with its columns as JSON. Changes travel through
- * an {@link Outbox}, so transactions commit while the ledger is down.
+ * <p>Each recorded SQL table maps to a table in the ledger, and each row to a record that holds its columns as JSON.
+ * Changes are delivered asynchronously through a transactional {@link Outbox}, so the application's transactions commit
+ * even while the ledger is unavailable.
  *
- * <p>Hibernate does not report bulk updates and SQL. Such a change is noticed at the row's next edit, or by
- * {@link #reconcile}. The ledger then records a gap, and marks the author of that edit.
+ * <p>Hibernate does not report bulk updates or native SQL. Such a change is detected when the row is next edited, or by
+ * {@link #reconcile}. The ledger then gets a recording gap. The author of that next edit gets the reference "may
+ * include earlier changes", so that the unrecorded change is not attributed to that user.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 public final class EntityHistory implements AutoCloseable {
     private final Ledger ledger;
@@ -50,17 +53,19 @@ public final class EntityHistory implements AutoCloseable {
     private boolean closed;
 
     /**
-     * How far the ledger is behind. Raise an alert for a problem that stays, and for a lag that grows.
+     * The delivery status of the history, for monitoring. Raise an alert if a problem persists, or if the lag keeps
+     * growing.
      *
-     * @param lag the age of the oldest change that may still be waiting
-     * @param loaded whether the initial load of all tables is complete
-     * @param problem why changes or the initial load wait; null if they do not
+     * @param lag the age of the oldest change that may not have reached the ledger yet
+     * @param loaded whether the initial load, which records the rows that already existed, is complete for all tables
+     * @param problem a description of what is blocking delivery or the initial load, or null if nothing is
      */
     public record Status(
             Duration lag, boolean loaded, @Nullable String problem) {}
 
     /**
-     * Chooses what is recorded. Tables and columns have their SQL names, in lower case unless the mapping quotes them.
+     * Builds an {@link EntityHistory}, and selects the entities and columns that it records. Tables and columns are
+     * identified by their SQL names, which are in lower case unless the mapping quotes them.
      */
     public static final class Builder {
         private final DataSource source;
@@ -75,30 +80,38 @@ public final class EntityHistory implements AutoCloseable {
         }
 
         /**
-         * Adds entities by their names or those of their classes. Each brings its whole hierarchy, and its collections'
-         * tables.
+         * Adds entities to record, identified by their JPA entity names or fully qualified class names. Each includes
+         * its whole inheritance hierarchy, and the tables of its collections. Associated entities must be added
+         * separately.
          */
         public Builder entities(String... names) {
             entities.addAll(List.of(names));
             return this;
         }
 
-        /** Leaves out columns, such as {@code customer.birthday}, or the tables of collections. */
+        /**
+         * Excludes columns or collection tables from the history. Name a column together with its table, as in
+         * {@code customer.birthday}.
+         */
         public Builder exclude(String... names) {
             excluded.addAll(List.of(names));
             return this;
         }
 
-        /** Records an SQL table in a table of the ledger that has another name. */
+        /**
+         * Sets the name of the ledger table that records an SQL table. By default, it has the same name as the SQL
+         * table.
+         */
         public Builder table(String sqlName, String ledgerName) {
             tables.put(sqlName, ledgerName);
             return this;
         }
 
         /**
-         * Asks neither database. Hibernate checks the names when it starts.
+         * Creates the history, without contacting the SQL database or the ledger. The entity, table and column names
+         * are validated later, when Hibernate builds the {@code EntityManagerFactory}.
          *
-         * @throws IllegalStateException if there is no entity
+         * @throws IllegalStateException if no entity has been added
          */
         public EntityHistory build() {
             if (entities.isEmpty()) {
@@ -117,29 +130,31 @@ public final class EntityHistory implements AutoCloseable {
     }
 
     /**
-     * Begins a choice.
+     * Returns a builder for a new history.
      *
-     * @param source a pool of connections to the database that Hibernate writes
-     * @param ledger gets the history, and {@linkplain Ledger#withUser names the user} whenever Hibernate writes a row
+     * @param source a connection pool for the SQL database that Hibernate writes to
+     * @param ledger the ledger that stores the history. It also {@linkplain Ledger#withUser supplies the current user}
+     *     whenever Hibernate writes a row
      */
     public static Builder builder(DataSource source, Ledger ledger) {
         return new Builder(source, ledger);
     }
 
     /**
-     * What the properties of one {@code EntityManagerFactory} must include. That factory then records from its first
-     * transaction on, and creates the outbox's SQL tables if they are missing. It refuses to start with a mapping that
-     * cannot be recorded.
+     * Returns the properties to add to the configuration of exactly one {@code EntityManagerFactory}. That factory
+     * creates the outbox's SQL tables if they are missing, and records changes from its first transaction onwards.
+     * Building the factory fails if its mapping cannot be recorded.
      */
     public Map<String, Object> settings() {
         return Map.of(SettingIntegrator.SETTING, recorder);
     }
 
     /**
-     * Starts the relay and, for tables that are new to the ledger, the initial load. Call it once the schema exists. It
-     * returns at once, and a second call does nothing.
+     * Starts the relay that delivers changes to the ledger, and the initial load of tables that are new to the ledger.
+     * Call this method once the SQL schema exists. It returns immediately, and further calls have no effect.
      *
-     * @throws IllegalStateException if no factory was built with the {@link #settings}, or if this is closed
+     * @throws IllegalStateException if no factory has been built with the {@link #settings}, or if this history is
+     *     closed
      */
     public void start() {
         started();
@@ -161,24 +176,28 @@ public final class EntityHistory implements AutoCloseable {
     }
 
     /**
-     * Compares all rows with their records, and writes the differences without a user. Call it after bulk changes, a
-     * migration or a restore. Others may write meanwhile: it locks only rows that differ, and briefly. It
-     * {@linkplain #start starts} the relay if necessary, and returns once the ledger has the differences.
+     * Compares all rows of the recorded SQL tables with their ledger records, and writes any differences to the ledger
+     * without a user. Call this method after bulk changes, a migration or a restore. It is safe to run alongside other
+     * writers, because it locks only the rows that differ, and only briefly. It {@linkplain #start starts} the relay if
+     * necessary, and returns once the differences are in the ledger.
      *
-     * <p>Do not call it in a transaction that has written recorded rows, because it would wait for their locks.
+     * <p>Do not call it inside a transaction that has written recorded rows, because it would wait for that
+     * transaction's locks.
      *
-     * @throws LedgerException if either database fails, or if the relay cannot go on for a minute. A later call begins
-     *     again
+     * @throws LedgerException if the SQL database or the ledger fails, or if an error blocks the relay for more than a
+     *     minute. A later call starts again from the beginning
      */
     public void reconcile() {
         started().reconcile();
     }
 
     /**
-     * The records of a table in the ledger, for reading their {@linkplain Records#history history}. A value maps
-     * columns to what {@link JsonObjects#parse(byte[])} gives.
+     * Returns the records of a ledger table, for reading their {@linkplain Records#history history}. Each value is a
+     * map from column names to Java objects, as {@link JsonObjects#parse(byte[])} returns it.
      *
-     * @throws IllegalArgumentException if Hibernate has started, and no recorded table has this name
+     * @param table the name of the table in the ledger
+     * @throws IllegalArgumentException if the {@code EntityManagerFactory} has been built, and no recorded table has
+     *     this name
      */
     public Records<Map<String, @Nullable Object>> records(String table) {
         List<String> names = recorder.tables().orElse(List.of()).stream()
@@ -190,14 +209,17 @@ public final class EntityHistory implements AutoCloseable {
         return ledger.records(table, JsonObjects::toBytes, JsonObjects::parse);
     }
 
-    /** Returns at once, and asks neither database. */
+    /**
+     * Returns the current delivery status. This method does not block on the SQL database or the ledger, so it is
+     * suitable for health checks.
+     */
     public synchronized Status status() {
         return delivery == null ? new Status(Duration.ZERO, false, "the relay is not started") : delivery.status();
     }
 
     /**
-     * Stops the relay and any reconciliation. Later changes wait in the outbox for the next start. Close the ledger
-     * afterwards.
+     * Stops the relay and any running reconciliation. Undelivered and later changes stay in the outbox until a relay is
+     * started again. This method does not close the ledger; close that afterwards.
      */
     @Override
     public void close() {

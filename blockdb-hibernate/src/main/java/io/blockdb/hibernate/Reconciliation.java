@@ -25,20 +25,24 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares all rows of some tables with their records, a page at a time and without locks. A difference may only be a
- * change that is still on its way. So each differing row is read again under its lock, and sent through the outbox
- * behind all earlier changes of it. The relay then decides whether it is a gap.
+ * Compares all rows of the given SQL tables with their ledger records, and repairs the differences. It also serves as
+ * the initial load.
  *
- * <p>It skips a locked row and tries again later. Even a waiter that holds no lock can be part of a deadlock in InnoDB.
+ * <p>The comparison reads one page at a time, without locks. A difference may therefore be just a change that has not
+ * been relayed yet. So each differing row is read again under a row lock, and added to the outbox behind all its
+ * earlier changes. The relay then decides whether there is a recording gap.
  *
- * <p>Threading: one thread.
+ * <p>A row that another transaction has locked is skipped and retried later. The reconciliation never waits for a lock,
+ * because in InnoDB even a waiter that holds no lock can be part of a deadlock.
+ *
+ * <p>Not thread-safe.
  */
 final class Reconciliation {
     private static final int PAGE = 200;
 
     /**
-     * After sending so many rows it waits for the relay, so that the application's changes do not queue behind a whole
-     * table.
+     * The number of rows added to the outbox after which the reconciliation waits for the relay. This backpressure
+     * keeps the application's changes from queueing behind a whole table.
      */
     private static final int UNRELAYED_MAX = 2000;
 
@@ -52,8 +56,10 @@ final class Reconciliation {
     }
 
     /**
-     * @param check is called for each page, and throws to end the work
-     * @param pause is called while it waits for the relay or for a row, and may throw too
+     * Creates a reconciliation that the callbacks can cancel by throwing.
+     *
+     * @param check is called before each page
+     * @param pause sleeps briefly; it is called repeatedly while waiting for the relay or for a locked row
      */
     Reconciliation(RowOutbox outbox, Runnable check, Runnable pause) {
         this.outbox = outbox;
@@ -61,23 +67,31 @@ final class Reconciliation {
         this.pause = pause;
     }
 
-    /** Returns once the ledger has the differences, and the record of this comparison. */
+    /**
+     * Reconciles the tables. Returns once the ledger has all differences, and a marker which states that the tables
+     * were fully compared.
+     */
     void run(List<RecordedTable> tables) {
         tables.forEach(this::requireAllRowsVisible);
         Instant began = Instant.now();
-        // A waiting change could make a stale record look right, or void the condition of a delete.
+        // Drain the outbox first. An undelivered change could make a stale record look correct, or change the record
+        // version on which a delete is conditional.
         awaitRelay();
         for (RecordedTable table : tables) {
             compareRows(table);
             compareRecords(table);
         }
-        // Later gaps begin at this comparison, so it must not overtake a change that reveals an earlier one.
+        // Future recording gaps will start at this comparison's marker. So the marker must not overtake a change that
+        // reveals an earlier gap.
         awaitRelay();
         outbox.addComparison(tables.stream().map(RecordedTable::name).toList(), began);
         awaitRelay();
     }
 
-    /** The record of a hidden row would be deleted. */
+    /**
+     * Throws if row-level security may hide rows of the table. A hidden row would look deleted, so its record would be
+     * deleted too.
+     */
     private void requireAllRowsVisible(RecordedTable table) {
         if (transact(table, (reader, queries) -> table.hasHiddenRows(queries))) {
             throw new LedgerException(
@@ -108,7 +122,7 @@ final class Reconciliation {
         });
     }
 
-    /** Finds the rows whose record is missing or different. */
+    /** Scans the SQL table, and adds each row whose ledger record is missing or different to the outbox. */
     private void compareRows(RecordedTable table) {
         for (List<List<String>> keys = keysAfter(table, null);
                 !keys.isEmpty();
@@ -121,7 +135,10 @@ final class Reconciliation {
         }
     }
 
-    /** Returns the keys of the differing rows that it could not lock. */
+    /**
+     * Compares the given rows with their records, and adds those that differ to the outbox. Returns the keys of the
+     * differing rows that could not be locked, for a retry.
+     */
     private List<List<String>> sendDiffering(RecordedTable table, List<List<String>> keys) {
         List<List<String>> differing = differing(table, keys);
         Set<String> sent = differing.isEmpty() ? Set.of() : send(table, differing);
@@ -146,13 +163,19 @@ final class Reconciliation {
                 .toList();
     }
 
-    /** An erased value cannot be compared, and its row stays withheld. */
+    /**
+     * Returns whether a row's ledger record is missing or different. An erased record counts as equal: its value cannot
+     * be compared, and the relay would not overwrite it anyway.
+     */
     private static boolean differs(Row row, @Nullable StoredRecord record) {
         return record == null
                 || (record.value() != null && !ColumnHashes.of(record.value()).equals(row.hashes()));
     }
 
-    /** Returns the keys of the records that it has locked and sent. */
+    /**
+     * Locks and rereads the given rows, and adds them to the outbox in the same transaction. Rows that others have
+     * locked are skipped. Returns the record keys of the rows that were added.
+     */
     private Set<String> send(RecordedTable table, List<List<String>> keys) {
         return transact(table, (reader, queries) -> {
             Map<String, Row> rows = reader.isByOwner()
@@ -168,7 +191,10 @@ final class Reconciliation {
         });
     }
 
-    /** Returns the keys whose owner it has locked, or whose owner is missing. */
+    /**
+     * Locks the entity rows that own the given collection records, without waiting. Returns the keys whose owner is now
+     * locked, or does not exist.
+     */
     private static List<List<String>> lockOwners(TableReader reader, Queries queries, List<List<String>> keys)
             throws SQLException {
         Set<String> busy = new HashSet<>();
@@ -181,7 +207,7 @@ final class Reconciliation {
         return keys.stream().filter(key -> !busy.contains(RowKeys.join(key))).toList();
     }
 
-    /** Finds the records whose row has gone. */
+    /** Scans the ledger table, and adds a delete to the outbox for each record whose SQL row no longer exists. */
     private void compareRecords(RecordedTable table) {
         Key last = null;
         while (true) {
@@ -196,7 +222,8 @@ final class Reconciliation {
     }
 
     /**
-     * Returns how many records have no row. A key that is hashed or no text cannot be looked up, so its record stays.
+     * Adds a delete to the outbox for each of the given records that has no SQL row, and returns their number. A record
+     * whose key is hashed or is not valid UTF-8 is kept, because its row cannot be looked up.
      */
     private int deleteVanished(TableReader reader, Queries queries, Map<Key, StoredRecord> records)
             throws SQLException {

@@ -33,7 +33,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code batch}: commits all operations of a file, or none. */
+/** The {@code batch} command, which commits all operations in a file atomically. */
 @Command(
         name = "batch",
         description = "Commit the operations in a file atomically.",
@@ -86,7 +86,7 @@ public final class BatchCommand extends SentenceCommand {
                             .implicitTables()
                             .write(db, tables, into -> verified.write(session(), into, batch)));
         } catch (RefusedException e) {
-            return refused(operations, e);
+            return reportRejection(operations, e);
         }
         if (format == OutputFormat.JSON) {
             try (Rows rows = Rows.object(out(), COLUMNS, false)) {
@@ -152,8 +152,11 @@ public final class BatchCommand extends SentenceCommand {
         }
     }
 
-    /** Prints the line of each refused operation, and the reason. */
-    private int refused(List<OperationLine> operations, RefusedException e) {
+    /**
+     * Prints the line number and the reason for each operation that the database has rejected, and returns the exit
+     * code.
+     */
+    private int reportRejection(List<OperationLine> operations, RefusedException e) {
         for (int number : e.operations()) {
             OperationLine operation = operations.get(number);
             messages().error("line " + operation.line() + ": " + operation.complaint(e));

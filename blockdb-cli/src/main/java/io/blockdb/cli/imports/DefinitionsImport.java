@@ -37,31 +37,35 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code import --definitions}: checks the whole file, plans, and then writes definitions and records in the plan's
- * order. It stops at the first record that cannot be written, so the grants come only after all records. A record whose
- * key the database has ever had is left out.
+ * Implements {@code import --definitions}. It validates the whole file, builds an {@link ImportPlan}, and then writes
+ * definitions and records in the planned order. It stops at the first record that cannot be written, so permissions are
+ * granted only once all records are imported. A record is skipped if its key has ever existed in the database.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class DefinitionsImport {
     private static final int CONFLICTS_SHOWN = 20;
     private static final int ID_BYTES = 16;
 
-    /** A batch has each key twice: in its put and in its condition. */
+    /**
+     * The maximum size of a batch's keys and values. It is half the usual limit, because each key is sent twice: in the
+     * put, and in the condition that the key is absent.
+     */
     private static final long BATCH_BYTES = WriteLimits.BATCH_BYTES / 2;
 
     /**
-     * What a run has done.
+     * The outcome of one run of the import.
      *
-     * @param refused whether there were conflicts. Then they are printed, and nothing was written
-     * @param records the counts of the records; null in a dry run, and after a refusal
-     * @param resumedBehindLine up to which line an earlier run has written the records
+     * @param refused whether the file conflicts with the database. If so, the conflicts have been printed, and nothing
+     *     was written
+     * @param records the importer, which has the record counts; null after a dry run or a conflict
+     * @param resumedBehindLine the last line that an earlier run had imported; 0 if this run started at the beginning
      */
     record Result(boolean refused, @Nullable Importer records, long resumedBehindLine) {
         static final Result REFUSED = new Result(true, null, 0);
     }
 
-    /** Takes the batches of a section, and returns whether it wants the next one. */
+    /** Receives the batches of one section of the file. Its method returns true to continue with the next batch. */
     private interface BatchVisitor {
         boolean visit(ImportBatch batch) throws IOException;
     }
@@ -73,7 +77,7 @@ final class DefinitionsImport {
     private final ImportJournal journal;
     private final DefinitionsFile file;
 
-    /** Reads and checks the file. */
+    /** Reads and validates the whole file, without accessing the database. */
     DefinitionsImport(CliSession session, String name, int batchSize) throws IOException {
         this.session = session;
         this.messages = session.messages();
@@ -116,11 +120,11 @@ final class DefinitionsImport {
                             CountFormat.format(file.records(), "record"),
                             CountFormat.format(file.exportedRecords())));
         }
-        // A refused import must not leave an empty database behind.
+        // Check for conflicts before creating a database, so that a rejected import leaves no empty one behind.
         if (!exists(source)) {
             ImportPlan plan = new ImportPlan(file, new TargetState(now(session)), id(""), 0);
             if (!plan.conflicts().isEmpty()) {
-                return refuse(plan.conflicts());
+                return reportConflicts(plan.conflicts());
             }
             if (dryRun) {
                 noteViolations();
@@ -138,14 +142,17 @@ final class DefinitionsImport {
         }
     }
 
-    /** The journal of the records belongs to a file and an author, and so does the marker of the plan. */
+    /**
+     * Returns the id under which the plan marks this import in the database. Like the import's journal, the id is
+     * specific to the file and the author.
+     */
     private String id(String author) {
         byte[] hash = Sha256.create().digest((journal.name() + author).getBytes(UTF_8));
         return HexFormat.of().formatHex(hash, 0, ID_BYTES);
     }
 
     private Result run(Database db, boolean dryRun) throws IOException {
-        db.writable(); // refuses the directory of one shard
+        db.writable(); // fails if the directory is a single shard of a larger database
         TargetState state = new TargetState(db);
         ResumePoint last = journal.last(db);
         ResumePoint from = last == null ? ResumePoint.start(0, "") : last;
@@ -153,13 +160,13 @@ final class DefinitionsImport {
                 new NewKeysTarget(db, last == null ? ImportedRange.nothing(db) : journal.written(db, last.run()));
         ImportPlan plan = new ImportPlan(file, state, id(db.author()), from.offset());
         if (plan.isBegun()) {
-            plan = new ImportPlan(file, state, id(db.author()), done(target, from));
+            plan = new ImportPlan(file, state, id(db.author()), completedOffset(target, from));
         }
         if (plan.isComplete()) {
             messages.note("this file was already imported, and nothing is written again");
             plan.conflicts().stream().limit(CONFLICTS_SHOWN).forEach(messages::note);
         } else if (!plan.conflicts().isEmpty()) {
-            return refuse(plan.conflicts());
+            return reportConflicts(plan.conflicts());
         } else {
             if (plan.isBegun()) {
                 messages.note("an import of this file was interrupted: continuing it");
@@ -191,26 +198,26 @@ final class DefinitionsImport {
     }
 
     /**
-     * The offset up to which no record is left to write. It may be after the journal's, because a batch whose records
-     * are all left out writes no request id.
+     * Returns the byte offset in the file up to which no record remains to be written. This may be beyond the journal's
+     * resume point, because a batch whose records are all skipped stores no request id.
      */
-    private long done(NewKeysTarget target, ResumePoint from) throws IOException {
-        long[] done = {from.offset()};
-        BatchVisitor passWritten = batch -> {
+    private long completedOffset(NewKeysTarget target, ResumePoint from) throws IOException {
+        long[] completed = {from.offset()};
+        BatchVisitor skipIfWritten = batch -> {
             boolean written = target.unchanged(batch.operations()).size()
                     == batch.operations().size();
             if (written) {
-                done[0] = batch.offset();
+                completed[0] = batch.offset();
             }
             return written;
         };
-        if (read(file.earlier(), from, passWritten)) {
-            read(file.later(), from, passWritten);
+        if (read(file.earlier(), from, skipIfWritten)) {
+            read(file.later(), from, skipIfWritten);
         }
-        return done[0];
+        return completed[0];
     }
 
-    private Result refuse(List<String> conflicts) {
+    private Result reportConflicts(List<String> conflicts) {
         conflicts.stream().limit(CONFLICTS_SHOWN).forEach(messages::error);
         messages.note("nothing was written, because of " + CountFormat.format(conflicts.size(), "conflict"));
         return Result.REFUSED;
@@ -241,7 +248,8 @@ final class DefinitionsImport {
                 }
             }
         }
-        db.buildIndexes((done, total) -> bar.showWithTimeLeft(done, total, CountFormat.format(done, "entry")));
+        db.buildIndexes(
+                (completed, total) -> bar.showWithTimeLeft(completed, total, CountFormat.format(completed, "entry")));
     }
 
     private void write(DefinitionsFile.Section section, Importer importer, ResumePoint from) throws IOException {
@@ -251,7 +259,10 @@ final class DefinitionsImport {
         });
     }
 
-    /** Reads the batches of a section after a place. Returns whether the visitor has wanted all of them. */
+    /**
+     * Passes the batches of a section to the visitor, starting after the resume point. Returns false if the visitor has
+     * stopped the iteration.
+     */
     private boolean read(DefinitionsFile.Section section, ResumePoint from, BatchVisitor visitor) throws IOException {
         if (!section.hasRecordsAfter(from.offset())) {
             return true;

@@ -20,10 +20,10 @@ import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prints what an import would do: how the file is read, the first records, and every line that would not be written. It
- * prints after each batch, so its memory is bounded.
+ * Prints the report of {@code import --dry-run}: how the file is parsed, the first records, and every line that would
+ * not be written. It prints after each batch, so its memory use is bounded.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class DryRunReport {
     private final Output out;
@@ -40,7 +40,7 @@ final class DryRunReport {
                 : null;
     }
 
-    /** Prints how the file is read. */
+    /** Prints the start of the report: how the file is parsed, and which title lines are skipped. */
     void begin(ImportLayout layout) throws IOException {
         if (json == null) {
             beginText(layout);
@@ -72,7 +72,7 @@ final class DryRunReport {
         out.line("");
     }
 
-    /** Takes the progress of the rehearsed import. */
+    /** Returns the listener through which the dry run's importer adds lines to this report. */
     Importer.Listener listener() {
         return lines;
     }
@@ -95,9 +95,9 @@ final class DryRunReport {
     }
 
     /**
-     * Prints the summary.
+     * Prints the remaining lines and the summary.
      *
-     * @param stoppedAt the line at which a strict import would stop; 0: it would not
+     * @param stoppedAt the line at which a strict import would stop, or 0 if it would not stop
      */
     void end(Importer importer, long stoppedAt, DryRunTarget target) throws IOException {
         lines.flush();

@@ -3,10 +3,10 @@ package io.blockdb.cli.imports;
 import io.blockdb.imports.rows.OperationParser;
 
 /**
- * Chooses the failing lines of an import that are printed: the first ones, but only one for a missing {@code --key},
- * which makes every line fail.
+ * Limits the error messages that an import prints to the first 20 failed lines. The error that suggests {@code --key}
+ * is printed only once, because omitting that option makes every line fail.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class FailureFilter {
     private static final int SHOWN_MAX = 20;
@@ -14,7 +14,7 @@ final class FailureFilter {
     private int shown;
     private boolean advisedKey;
 
-    /** Whether to print the next failure. */
+    /** Returns whether a failure with this message should be printed, and if so counts it towards the limit. */
     boolean shows(String reason) {
         boolean advisesKey = reason.contains(OperationParser.KEY_ADVICE);
         if (shown == SHOWN_MAX || (advisesKey && advisedKey)) {

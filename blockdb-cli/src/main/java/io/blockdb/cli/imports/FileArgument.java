@@ -9,7 +9,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The FILE argument of a command; {@code -} is standard input. */
+/** Opens the FILE argument of a command, where {@code -} means standard input. */
 final class FileArgument {
     private FileArgument() {}
 

@@ -9,10 +9,13 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
-/** {@code --skip-footer}, with or without a number of rows. */
+/** The picocli mixin for {@code --skip-footer}, whose number of rows is optional. */
 final class FooterOption {
-    /** Keeps the parser from taking the name of the file for the number of rows. */
-    @SuppressWarnings("JdkObsolete") // the parser passes a Stack
+    /**
+     * Supplies the default value if no number follows {@code --skip-footer}, so that picocli does not consume the file
+     * name as the option's value.
+     */
+    @SuppressWarnings("JdkObsolete") // picocli's interface requires a Stack
     static final class NumberPreprocessor implements IParameterPreprocessor {
         @Override
         public boolean preprocess(Stack<String> words, CommandSpec command, ArgSpec option, Map<String, Object> info) {

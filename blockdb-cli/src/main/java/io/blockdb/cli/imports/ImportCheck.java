@@ -25,41 +25,51 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A dry run before an import, and the decision whether the import may start. With {@code --check-first} any failure
- * prevents it. Otherwise the user at the terminal decides.
+ * Performs a dry run before an import, and decides whether the import may start. With {@code --check-first}, any line
+ * that would fail prevents the import. Otherwise the user is asked for confirmation at the terminal.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class ImportCheck implements Importer.Listener {
-    /** A dry run may use this part of the heap to remember keys. */
-    private static final int HEAP_PARTS = 8;
+    /** A dry run's heap budget for tracking keys is the maximum heap size divided by this number. */
+    private static final int HEAP_DIVISOR = 8;
 
     private final CliSession session;
     private final DryRunTarget target;
     private final WritePermissions permissions;
     private final OverriddenTable overridden;
 
-    /** Findings that fail no line, but suggest that the user has made a mistake. */
-    private final List<String> mistakes = new ArrayList<>();
+    /**
+     * Warnings that cause no line to fail, but suggest a mistake by the user, such as repeated keys in a versioned
+     * table.
+     */
+    private final List<String> likelyMistakes = new ArrayList<>();
 
     private final FailureFilter filter = new FailureFilter();
     private final List<String> failures = new ArrayList<>();
     private final Set<TableName> declared = new HashSet<>();
 
-    /** The tables that get a row before the file declares them. */
+    /**
+     * The tables that the file writes to without first defining them. The import would create those that do not exist
+     * implicitly.
+     */
     private final Set<TableName> undeclared = new LinkedHashSet<>();
 
     private List<ImplicitTables.NewTable> newTables = List.of();
     private long accepted;
     private long failed;
 
-    /** Whether the import would stop at its last failure. */
+    /** Whether the import would abort at the last recorded failure, instead of continuing with the following lines. */
     private boolean stops;
 
-    /** Why the check could not be completed, or null. */
-    private @Nullable IOException incomplete;
+    /** The exception that prevented the check from completing, or null. */
+    private @Nullable IOException checkFailure;
 
-    /** @param db null if there is no database yet */
+    /**
+     * Creates a check that predicts the failures of an import.
+     *
+     * @param db null if there is no database yet
+     */
     ImportCheck(CliSession session, @Nullable Database db, ImportedRange written, OverriddenTable overridden)
             throws IOException {
         this.session = session;
@@ -68,13 +78,16 @@ final class ImportCheck implements Importer.Listener {
         this.permissions = db == null ? WritePermissions.ALL : db.permissions();
     }
 
-    /** A target whose keys spill to temporary files, so that the heap does not limit the size of the input. */
+    /**
+     * Creates a dry-run target that spills its keys to temporary files, so that the heap does not limit the size of the
+     * input.
+     */
     static DryRunTarget dryRunTarget(@Nullable Database db, ImportedRange written, boolean failuresOnly)
             throws IOException {
         return new DryRunTarget(
                 db,
                 written,
-                Runtime.getRuntime().maxMemory() / HEAP_PARTS,
+                Runtime.getRuntime().maxMemory() / HEAP_DIVISOR,
                 new SpillFiles(spillDirectory()),
                 failuresOnly);
     }
@@ -84,11 +97,11 @@ final class ImportCheck implements Importer.Listener {
     }
 
     /**
-     * Checks the rest of the input.
+     * Simulates the import of all remaining batches, and collects the failures and warnings.
      *
-     * @param size of the file in bytes; 0 if unknown
-     * @param keyedTable the table of a file whose keys come from {@code --key} or {@code --key-template}; null for a file
-     *     of operations, where repeated keys are intended
+     * @param size the size of the file in bytes, or 0 if unknown
+     * @param keyedTable the destination table if the keys come from {@code --key} or {@code --key-template}; null for a
+     *     file in export format, where repeated keys are intentional
      */
     void run(
             @Nullable Database db,
@@ -99,7 +112,8 @@ final class ImportCheck implements Importer.Listener {
             @Nullable TableName keyedTable) {
         Importer importer = null;
         try (ProgressBar bar = new ProgressBar(session, "Checking", true)) {
-            // A write-once table rejects repeated keys, but a versioned one lets them replace each other.
+            // A write-once table rejects a repeated key. In a versioned table, the later row silently replaces the
+            // earlier one, so warn about it.
             boolean replaces = keyedTable != null && target.isVersioned(keyedTable);
             importer = new Importer(
                     target, null, strict, skipUnchanged, this, replaces ? new SpillFiles(spillDirectory()) : null);
@@ -114,24 +128,30 @@ final class ImportCheck implements Importer.Listener {
                 }
             }
             if (replaces && importer.repeatedKeys().count() > 0) {
-                mistakes.add(importer.repeatedKeys().warning()
+                likelyMistakes.add(importer.repeatedKeys().warning()
                         + ". If each row is a record of its own, choose a unique key with --key-template");
             }
         } catch (Importer.StoppedException e) {
             stop(e.line(), e.reason());
         } catch (IOException e) {
-            incomplete = e;
+            checkFailure = e;
         }
         accepted = importer == null ? 0 : importer.imported();
         findNewTables(db, undeclared);
     }
 
-    /** Finds out which of these tables the import would create. */
+    /**
+     * Determines which of the given tables the import would create implicitly, and stores them for the confirmation
+     * prompt.
+     */
     void findNewTables(@Nullable Database db, Set<TableName> tables) {
         newTables = session.implicitTables().missing(db, tables);
     }
 
-    /** A server rejects the whole batch if a permission is missing, and that ends the import. */
+    /**
+     * Returns whether the user has all permissions that the batch needs. If not, it records that the import would stop,
+     * because a server rejects the whole batch for a missing permission.
+     */
     private boolean isPermitted(ImportBatch batch) {
         if (permissions.isAdmin()) {
             return true;
@@ -180,13 +200,16 @@ final class ImportCheck implements Importer.Listener {
     private void noteOverride(Set<TableName> tables) {
         String warning = overridden.warning(tables);
         if (warning != null) {
-            mistakes.add(warning);
+            likelyMistakes.add(warning);
         }
     }
 
-    /** Returns whether the check has no warning. Otherwise prints the warnings as errors, for {@code --stop-on-warning}. */
+    /**
+     * Returns true if the check has produced no warning. Otherwise it prints the warnings as errors, as
+     * {@code --stop-on-warning} requires.
+     */
     private boolean hasNoWarning() {
-        List<String> warnings = new ArrayList<>(mistakes);
+        List<String> warnings = new ArrayList<>(likelyMistakes);
         newTables.forEach(table -> warnings.add(table.warning()));
         target.gaps().forEach(gap -> warnings.add("not checked before the import: " + gap));
         warnings.forEach(session.messages()::error);
@@ -197,13 +220,13 @@ final class ImportCheck implements Importer.Listener {
     }
 
     /**
-     * Reports the findings, and returns whether the import may start.
+     * Reports the results of the check, and returns whether the import may start.
      *
-     * @param required whether a failure prevents the import without a question
-     * @param stopOnWarning whether a warning prevents it too
+     * @param required whether a predicted failure prevents the import outright, without a confirmation prompt
+     * @param stopOnWarning whether a warning also prevents the import
      */
     boolean allowsImport(boolean required, boolean stopOnWarning) throws IOException {
-        IOException cause = incomplete;
+        IOException cause = checkFailure;
         if (required && (cause != null || failed > 0)) {
             failures.forEach(session.messages()::error);
             if (cause != null) {
@@ -220,7 +243,7 @@ final class ImportCheck implements Importer.Listener {
         }
         target.gaps().forEach(gap -> session.messages().warning("not checked before the import: " + gap));
         if (!Confirmation.canAsk(session)) {
-            mistakes.forEach(session.messages()::warning);
+            likelyMistakes.forEach(session.messages()::warning);
             return true;
         }
         if (confirm()) {
@@ -230,12 +253,15 @@ final class ImportCheck implements Importer.Listener {
         return false;
     }
 
-    /** Asks at most one question. Failures need no confirmation if nothing would be written. */
+    /**
+     * Asks the user to confirm the import if necessary, with at most one prompt, and returns whether to proceed.
+     * Failures need no confirmation if no line would be written at all.
+     */
     private boolean confirm() throws IOException {
         List<String> warnings = new ArrayList<>(failures);
-        if (incomplete != null) {
-            warnings.add("the check could not be completed: " + ErrorReport.text(incomplete));
-        } else if (accepted == 0 || (failed == 0 && mistakes.isEmpty())) {
+        if (checkFailure != null) {
+            warnings.add("the check could not be completed: " + ErrorReport.text(checkFailure));
+        } else if (accepted == 0 || (failed == 0 && likelyMistakes.isEmpty())) {
             return session.implicitTables().confirm(newTables, permissions);
         } else if (failed > 0) {
             warnings.add("%s would be written, and %s. A partial import cannot be rolled back"
@@ -243,7 +269,7 @@ final class ImportCheck implements Importer.Listener {
                             CountFormat.format(accepted, "line"),
                             stops ? "then the import would stop" : CountFormat.format(failed) + " would fail"));
         }
-        warnings.addAll(mistakes);
+        warnings.addAll(likelyMistakes);
         newTables.forEach(table -> warnings.add(table.warning()));
         return Confirmation.askOrContinue(session, warnings, "Import anyway?");
     }

@@ -48,7 +48,10 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code import}: writes any number of operations in batches. */
+/**
+ * The {@code import} command, which writes any number of records from a file or a pipe in batches. Unlike
+ * {@code batch}, it is not atomic.
+ */
 @Command(
         name = "import",
         description = "Bulk-load records from a file or a pipe.",
@@ -123,15 +126,21 @@ public final class ImportCommand extends SentenceCommand {
             Column.number("resumed_behind_line", ""),
             new Column("tables", "", Column.Kind.OBJECT));
 
-    /** What a dry run with definitions prints as JSON. */
+    /** The fields of the JSON output of {@code import --definitions --dry-run}. */
     private static final List<Column> DRY_RUN_COLUMNS =
             List.of(Column.flag("dry_run", ""), Column.number("tables", ""), Column.number("records", ""));
 
-    /** The other options would change the records, or write them twice. */
+    /**
+     * The options that can be combined with {@code --definitions}. Any other option would alter the records, or write
+     * them twice.
+     */
     private static final Set<String> WITH_DEFINITIONS = Set.of(
             "--definitions", "--dry-run", "--check-first", "--stop-on-warning", "--strict", "--batch-size", "--output");
 
-    /** What to do with a put to a versioned table if its value is already the newest one. */
+    /**
+     * The values of {@code --unchanged}: whether to write or skip a put to a versioned table if the key already has
+     * that value.
+     */
     enum UnchangedPolicy {
         WRITE,
         SKIP;
@@ -195,21 +204,27 @@ public final class ImportCommand extends SentenceCommand {
     @Mixin
     private EndUserOption endUser;
 
-    /** Set when the command begins. */
+    /** The file to import, and its detected layout. Initialised by {@link #call}. */
     @SuppressWarnings("NullAway.Init")
     private ImportedFile input;
 
     @SuppressWarnings("NullAway.Init")
     private ImportResumption resumption;
 
-    /** Shared by the check and the import, so that the warning appears once. */
+    /**
+     * Warns if the file's lines name a table other than {@code --table}. The preliminary check and the import share
+     * this instance, so that the warning appears only once.
+     */
     @SuppressWarnings("NullAway.Init")
     private OverriddenTable overridden;
 
-    /** Whether the check has run on the whole file, and so has reported repeated keys. */
+    /** Whether the preliminary check has run on the file. If so, that check has already reported any repeated keys. */
     private boolean checked;
 
-    /** The database to write to. Set before the first line is read, unless a dry run finds none. */
+    /**
+     * The database to write to. It is set before the first line is read, but stays null in a dry run if there is no
+     * database yet.
+     */
     private @Nullable Database target;
 
     @Override
@@ -278,19 +293,26 @@ public final class ImportCommand extends SentenceCommand {
         return into == null ? operations : new RedirectedInput(operations, name);
     }
 
-    /** Whether the input can be read twice. A missing file counts as regular, so that opening it reports the error. */
+    /**
+     * Returns whether the input is a regular file, which can be read twice. A missing file counts as regular, so that
+     * opening it reports the error.
+     */
     private boolean isRegularFile() {
         return !file.equals("-") && (!Files.exists(Path.of(file)) || Files.isRegularFile(Path.of(file)));
     }
 
-    /** Whether the keys come from {@code --key} or {@code --key-template}, and not from a file of operations. */
+    /**
+     * Returns whether the keys are built with {@code --key} or {@code --key-template}, as opposed to being read from a
+     * file in export format.
+     */
     private boolean isKeyed() {
         FileOptions given = options.given();
         return given.keyField() != null || given.keyTemplate() != null;
     }
 
     /**
-     * Checks the file if that was requested or the user is at a terminal. For a pipe, only the table can be checked.
+     * Runs the preliminary check if it was requested or the user is at a terminal, and returns whether the import may
+     * start. For a pipe, the check covers only whether the destination table exists.
      */
     private boolean mayStart(TableName name, @Nullable ImportJournal journal) throws IOException {
         if (!checkFirst && (!Confirmation.canAsk(session()) || file.equals("-"))) {
@@ -298,9 +320,10 @@ public final class ImportCommand extends SentenceCommand {
         }
         ImportCheck check;
         try {
-            // Opening for writing recovers after a crash, but a rejected file must not leave a new database behind.
+            // Open an existing database for writing, so that crash recovery runs. Do not create one, because the file
+            // may yet be rejected.
             check = database().signing(db -> {
-                db.writable(); // rejects an open transaction, and the directory of one shard
+                db.writable(); // fails in an open transaction, or if the directory is a single shard
                 return check(db, name, journal);
             });
         } catch (NoDatabaseException e) {
@@ -334,7 +357,10 @@ public final class ImportCommand extends SentenceCommand {
         }
     }
 
-    /** The file of a workbook has been read whole by now, so its bytes show no progress. */
+    /**
+     * Returns the total for the progress bar in bytes, or 0 if it is unknown. For a workbook it is 0, because the whole
+     * file has already been read, so the bytes read indicate no progress.
+     */
     private long progressSize(LineSource source) {
         return input.layout().sheet() == null ? source.size() : 0;
     }
@@ -450,9 +476,10 @@ public final class ImportCommand extends SentenceCommand {
 
     private int simulate(@Nullable Database db, Start start, LineSource source, OperationInput operations)
             throws IOException {
-        DryRunTarget rehearsal = ImportCheck.dryRunTarget(db, start.written(), false);
+        DryRunTarget dryRunTarget = ImportCheck.dryRunTarget(db, start.written(), false);
         DryRunReport report = new DryRunReport(out(), format() == OutputFormat.JSON);
-        Importer importer = new Importer(rehearsal, null, strict, unchanged == UnchangedPolicy.SKIP, report.listener());
+        Importer importer =
+                new Importer(dryRunTarget, null, strict, unchanged == UnchangedPolicy.SKIP, report.listener());
         importer.continueAfter(start.from().failed(), start.from().firstFailed());
         report.begin(input.layout());
         long stoppedAt = 0;
@@ -462,8 +489,8 @@ public final class ImportCommand extends SentenceCommand {
             stoppedAt = e.line();
             report.listener().failed(e.line(), e.reason());
         }
-        report.end(importer, stoppedAt, rehearsal);
-        warnOfRepeatedKeys(importer, rehearsal);
+        report.end(importer, stoppedAt, dryRunTarget);
+        warnOfRepeatedKeys(importer, dryRunTarget);
         String override = overridden.warning(importer.tables());
         if (override != null) {
             out().flush();
@@ -472,7 +499,10 @@ public final class ImportCommand extends SentenceCommand {
         return stoppedAt == 0 && importer.failed() == 0 ? ExitCode.DONE : ExitCode.NO;
     }
 
-    /** In a write-once table such rows fail, and in a file of operations they are meant. */
+    /**
+     * Warns if rows with the same key supersede each other in a versioned table. No warning is needed for a write-once
+     * table, where such rows fail, or for a file in export format, where they are intentional.
+     */
     private void warnOfRepeatedKeys(Importer importer, ImportTarget written) throws IOException {
         if (isKeyed() && importer.repeatedKeys().count() > 0 && written.isVersioned(destination())) {
             out().flush();
@@ -490,12 +520,12 @@ public final class ImportCommand extends SentenceCommand {
                 operations, source::bytesRead, session().clock(), batchSize, WriteLimits.BATCH_BYTES));
     }
 
-    /** Hands all batches of the input to the importer. */
+    /** Passes all batches of the input to the importer, and tells the user if an earlier import is being resumed. */
     private void feed(Importer importer, LineSource source, OperationInput operations) throws IOException {
         try (ImportReader reader = reader(source, operations)) {
             ImportBatch batch = reader.take();
             for (; batch != null && batch.lines() == 0; batch = reader.take()) {
-                importer.write(batch); // it has only skipped lines
+                importer.write(batch); // the batch has only skipped lines, such as blank rows
             }
             resumption.report(batch == null);
             for (; batch != null; batch = reader.take()) {

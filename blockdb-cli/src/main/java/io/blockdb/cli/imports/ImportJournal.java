@@ -31,22 +31,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records in the database how far the import of a file has come.
+ * Stores the progress of a file import in the database, so that an interrupted import can resume.
  *
- * <p>Every batch of an import has a request id, which names the import and the byte of the input at which the batch
- * ends. The database stores this id in the same commit, in the table {@code _requests}. So a crash cannot separate the
- * entries from the position, and no second file can disagree. An interrupted import continues after its newest id. With
- * shards, an id is in the ledger of the first key of its batch, so all ledgers are searched.
+ * <p>Every batch has a request id, which identifies the import and the input offset at which the batch ends. The
+ * database stores that id in the table {@code _requests}, in the same commit as the batch. A crash therefore cannot
+ * separate the entries from the recorded progress, and there is no separate progress file that could disagree. An
+ * interrupted import resumes after its newest id. In a sharded database, an id is stored in the shard of its batch's
+ * first key, so all shards are searched.
  *
- * <p>The name of an import is a hash of the whole file and of the options that decide how a line is read. So a file
- * that grew is another import.
+ * <p>An import is identified by its <i>name</i>: a hash of the whole file, and of the options that determine how lines
+ * are parsed. A file that has grown therefore counts as a different import.
  *
- * <p>An id is the text {@code import/}, 32 hex digits of the name, and the numbers of a {@link ResumePoint}. A
- * {@code /} precedes each number. The run and the entries have 4 hex digits, the others 14. With fixed lengths, ids
- * sort by run and offset. Ids of an earlier version end after the lines.
+ * <p>A request id consists of {@code import/}, 32 hex digits of the name, and the numbers of a {@link ResumePoint},
+ * each preceded by {@code /}. The run number and the entry count have 4 hex digits, and the other numbers 14. These
+ * fixed widths make ids sort by run and offset. Ids written by older releases end after the line count.
  *
- * <p>The types of the columns are not a part of the name. Their hash ends the id, with 16 hex digits, if there are any.
- * So an import finds an earlier one with other types, and can refuse to put two forms of rows into one table.
+ * <p>Column types are not part of the name. If there are any, 16 hex digits of their hash are appended to the id. An
+ * import can therefore find an earlier import of the same file with other types, and avoid mixing two row formats in
+ * one table.
  */
 public final class ImportJournal {
     private static final TableName REQUESTS = TableName.of("_requests");
@@ -57,25 +59,25 @@ public final class ImportJournal {
     private static final int RUNS_MAX = 0xffff;
 
     /**
-     * How far an import has come: the end of a batch.
+     * The progress of an import at the end of a batch, from where it can be resumed.
      *
-     * @param run how many times the import was restarted from the beginning
-     * @param offset bytes of the input up to this place
-     * @param lines how many lines end in these bytes
-     * @param failed how many of these lines could not be written
-     * @param firstFailed number of the first of these; 0: there is none
-     * @param entries how many entries the batch wrote, without the entry for its id
-     * @param types the hash of the types of the columns; empty if they have none
+     * @param run the number of times that the import has been restarted from the beginning
+     * @param offset the byte offset in the input at which the batch ends
+     * @param lines the number of lines that end at or before that offset
+     * @param failed how many of those lines could not be written
+     * @param firstFailed the number of the first failed line, or 0 if none has failed
+     * @param entries the number of entries that the batch wrote, excluding the entry for its request id
+     * @param types the hash of the column types; empty if no column is converted
      */
     public record ResumePoint(
             int run, long offset, long lines, long failed, long firstFailed, int entries, String types) {
-        /** Where a run starts. */
+        /** Returns the resume point at the beginning of the file, for a new run. */
         static ResumePoint start(int run, String types) {
             return new ResumePoint(run, 0, 0, 0, 0, 0, types);
         }
     }
 
-    /** The entry for an id, and the ledger that has it. */
+    /** The {@code _requests} entry that stores a request id, and a snapshot of the ledger or shard that contains it. */
     private record Id(StoreSnapshot ledger, Revision entry) {
         long timestamp() throws IOException {
             return Database.history(ledger, REQUESTS, entry.key())
@@ -85,13 +87,13 @@ public final class ImportJournal {
         }
     }
 
-    /** Gets the number of bytes that have been read. */
+    /** Receives the total number of bytes read so far, while the file is being hashed. */
     @FunctionalInterface
     public interface Progress {
         void read(long bytes);
     }
 
-    /** Hashes the bytes that are read, and reports their number. */
+    /** A stream that hashes the bytes that pass through it, and reports their running total. */
     private static final class HashingStream extends DigestInputStream {
         private final Progress progress;
         private long bytes;
@@ -110,7 +112,7 @@ public final class ImportJournal {
         }
     }
 
-    /** What the ids of this import begin with. */
+    /** The common prefix of this import's request ids: {@code import/}, the hash of file and options, and a slash. */
     private final String prefix;
 
     private final Author onBehalfOf;
@@ -121,9 +123,10 @@ public final class ImportJournal {
     }
 
     /**
-     * The journal of an import. Reads the whole file.
+     * Creates the journal for importing a file. This reads the whole file to hash it.
      *
-     * @param meaning everything but the file that decides what is written
+     * @param meaning everything other than the file's content that determines what is written, such as the options
+     * @param content inspects the file's content during the same pass
      */
     public static ImportJournal of(
             Path file, Author onBehalfOf, List<String> meaning, ContentCheck content, Progress progress)
@@ -139,29 +142,34 @@ public final class ImportJournal {
         return new ImportJournal(digest.digest(), onBehalfOf);
     }
 
-    /** A text that only imports of the same file with the same meaning have. */
+    /**
+     * Returns a string that identifies this import. Only imports of the same file content with the same options share
+     * it.
+     */
     String name() {
         return prefix;
     }
 
-    /** The hash of the options that convert cells; empty if there are none. */
+    /**
+     * Returns 16 hex digits of the hash of the column type options, or an empty string if there are no such options.
+     */
     static String hashOfTypes(String meaning) {
         byte[] hash = Sha256.create().digest(meaning.getBytes(StandardCharsets.UTF_8));
         return meaning.isEmpty() ? "" : HexFormat.of().formatHex(hash, 0, TYPES_BYTES);
     }
 
-    /** How far the newest run has come; null if no batch of this import was ever written. */
+    /** Returns the progress of the import's latest run, or null if no batch of this import has ever been written. */
     @Nullable
     public ResumePoint last(Database db) throws IOException {
-        Id newest = id(db, "", true);
+        Id newest = findId(db, "", true);
         return newest == null ? null : parse(newest.entry);
     }
 
-    /** The entries that a run has written so far. */
+    /** Returns the range of entries that the given run of this import has written so far. */
     ImportedRange written(Database db, int run) throws IOException {
         String prefix = HexFormat.of().toHexDigits(run, SHORT_DIGITS) + "/";
-        Id oldest = id(db, prefix, false);
-        Id newest = id(db, prefix, true);
+        Id oldest = findId(db, prefix, false);
+        Id newest = findId(db, prefix, true);
         if (oldest == null || newest == null) {
             return ImportedRange.nothing(db);
         }
@@ -170,15 +178,18 @@ public final class ImportJournal {
             return new ImportedRange.InShards(
                     db.read(ReadPoint.NOW.time(begin - 1)).cut(), begin, newest.timestamp());
         }
-        // The entry for the id is the last one of its batch.
+        // A request id is the last entry of its batch, so the range starts one batch before the oldest id.
         return new ImportedRange.InLedger(
                 oldest.entry.sequence() - parse(oldest.entry).entries(), newest.entry.sequence());
     }
 
-    /** The oldest or the newest of this import's ids. They expire after a day, but can still be read. */
-    private @Nullable Id id(Database db, String begin, boolean newest) throws IOException {
-        // A key of _requests is the author, a zero byte, and the id.
-        byte[] key = (onBehalfOf.through(db.author()) + "\0" + prefix + begin).getBytes(StandardCharsets.UTF_8);
+    /**
+     * Returns the oldest or newest request id of this import that continues with {@code runPrefix}, or null if there is
+     * none. Request ids expire after a day, so the scan includes expired entries.
+     */
+    private @Nullable Id findId(Database db, String runPrefix, boolean newest) throws IOException {
+        // A key in _requests consists of the author, a zero byte, and the request id.
+        byte[] key = (onBehalfOf.through(db.author()) + "\0" + prefix + runPrefix).getBytes(StandardCharsets.UTF_8);
         List<Id> found = new ArrayList<>();
         for (StoreSnapshot ledger : db.eachLedger()) {
             try (ScanCursor ids =
@@ -196,21 +207,21 @@ public final class ImportJournal {
         String text = new String(id.key(), StandardCharsets.UTF_8);
         String[] numbers =
                 text.substring(text.lastIndexOf(prefix) + prefix.length()).split("/", -1);
-        boolean whole = numbers.length > 3;
+        boolean hasCounts = numbers.length > 3;
         return new ResumePoint(
                 HexFormat.fromHexDigits(numbers[0]),
                 HexFormat.fromHexDigitsToLong(numbers[1]),
                 HexFormat.fromHexDigitsToLong(numbers[2]),
-                whole ? HexFormat.fromHexDigitsToLong(numbers[3]) : 0,
-                whole ? HexFormat.fromHexDigitsToLong(numbers[4]) : 0,
-                whole ? HexFormat.fromHexDigits(numbers[5]) : 0,
+                hasCounts ? HexFormat.fromHexDigitsToLong(numbers[3]) : 0,
+                hasCounts ? HexFormat.fromHexDigitsToLong(numbers[4]) : 0,
+                hasCounts ? HexFormat.fromHexDigits(numbers[5]) : 0,
                 numbers.length > 6 ? numbers[6] : "");
     }
 
     /**
-     * The number of the run after another one.
+     * Returns the number of the run that follows {@code last}, or 0 if {@code last} is null.
      *
-     * @throws UsageException if the file was imported too many times
+     * @throws UsageException if the file has been imported too many times
      */
     static int runAfter(@Nullable ResumePoint last) {
         if (last != null && last.run() == RUNS_MAX) {
@@ -219,7 +230,7 @@ public final class ImportJournal {
         return last == null ? 0 : last.run() + 1;
     }
 
-    /** The request ids of the run that begins or continues at a place. */
+    /** Returns the generator of request ids for a run that starts or resumes at the given point. */
     Importer.Journal after(ResumePoint from) {
         return (batch, failed, firstFailed) -> requestId(new ResumePoint(
                 from.run(),
@@ -231,10 +242,10 @@ public final class ImportJournal {
                 from.types()));
     }
 
-    /** The request id for the batch that ends at a place. */
+    /** Returns the request id for the batch that ends at the given resume point. */
     public byte[] requestId(ResumePoint end) {
         HexFormat hex = HexFormat.of();
-        String place = String.join(
+        String numbers = String.join(
                 "/",
                 hex.toHexDigits(end.run(), SHORT_DIGITS),
                 hex.toHexDigits(end.offset(), LONG_DIGITS),
@@ -242,6 +253,7 @@ public final class ImportJournal {
                 hex.toHexDigits(end.failed(), LONG_DIGITS),
                 hex.toHexDigits(end.firstFailed(), LONG_DIGITS),
                 hex.toHexDigits(end.entries(), SHORT_DIGITS));
-        return (prefix + place + (end.types().isEmpty() ? "" : "/" + end.types())).getBytes(StandardCharsets.US_ASCII);
+        return (prefix + numbers + (end.types().isEmpty() ? "" : "/" + end.types()))
+                .getBytes(StandardCharsets.US_ASCII);
     }
 }

@@ -8,13 +8,13 @@ import io.blockdb.imports.rows.SkippedLine;
 import io.blockdb.text.CountFormat;
 
 /**
- * Shows the progress of an import, and the first lines that it leaves out.
+ * Displays the progress bar of an import, and prints the first failed lines and skipped footer rows.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class ImportProgress implements Importer.Listener {
-    /** How many rows of footers are printed. */
-    private static final int SHOWN = 20;
+    /** The maximum number of skipped footer rows that are reported individually. */
+    private static final int FOOTERS_SHOWN_MAX = 20;
 
     private final ErrorOutput messages;
     private final ProgressBar bar;
@@ -26,7 +26,11 @@ final class ImportProgress implements Importer.Listener {
     private long failures;
     private long footers;
 
-    /** @param size of the file in bytes; 0 if unknown */
+    /**
+     * Creates a listener that prints to the given outputs.
+     *
+     * @param size the size of the file in bytes, or 0 if unknown
+     */
     ImportProgress(ErrorOutput messages, ProgressBar bar, long size) {
         this.messages = messages;
         this.bar = bar;
@@ -47,7 +51,7 @@ final class ImportProgress implements Importer.Listener {
 
     @Override
     public void skipped(SkippedLine line) {
-        if (line.kind() == SkippedLine.Kind.FOOTER && ++footers <= SHOWN) {
+        if (line.kind() == SkippedLine.Kind.FOOTER && ++footers <= FOOTERS_SHOWN_MAX) {
             note("line " + line.line() + " is left out: " + line.reason());
         }
     }
@@ -63,12 +67,15 @@ final class ImportProgress implements Importer.Listener {
         }
     }
 
-    /** Prints the numbers of lines of which only the first were shown. */
+    /**
+     * Prints the total numbers of failed lines and of skipped footer rows, if not all of them were reported
+     * individually.
+     */
     void end() {
         if (hidesFailures) {
             note("%s could not be written in total".formatted(CountFormat.format(failures, "line")));
         }
-        if (footers > SHOWN) {
+        if (footers > FOOTERS_SHOWN_MAX) {
             note("--skip-footer left out %s in total".formatted(CountFormat.format(footers, "row")));
         }
     }

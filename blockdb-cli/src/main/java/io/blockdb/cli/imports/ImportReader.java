@@ -9,17 +9,18 @@ import java.util.concurrent.BlockingQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the input of an import in its own thread. The next batches are parsed while one is
+ * Reads ahead in an import's input on a background thread, so that the next batches are parsed while one is being
  * committed. At most {@link #AHEAD} + 2 batches are in memory.
  *
- * <p>Threading: one thread calls {@link #take} and {@link #close}, and does not use the input meanwhile.
+ * <p>A single consumer thread calls {@link #take} and {@link #close}. It must not use the underlying input while the
+ * reader is open.
  */
 final class ImportReader implements AutoCloseable {
     private static final int AHEAD = 4;
 
     private static final int CLOSE_WAIT_MILLIS_MAX = 1000;
 
-    /** Marks the end of the queue. {@link #take} returns null for it. */
+    /** The sentinel that marks the end of the input in the queue. {@link #take} returns null instead of it. */
     private static final ImportBatch END = new ImportBatch();
 
     private final ImportBatcher batcher;
@@ -28,7 +29,7 @@ final class ImportReader implements AutoCloseable {
     private volatile boolean closed;
     private volatile @Nullable Throwable failure;
 
-    /** Starts to read. */
+    /** Starts the background thread that reads batches from the batcher. */
     ImportReader(ImportBatcher batcher) {
         this.batcher = batcher;
         thread.setDaemon(true);
@@ -36,9 +37,9 @@ final class ImportReader implements AutoCloseable {
     }
 
     /**
-     * The next batch; null at the end.
+     * Waits for the next batch and returns it, or returns null at the end of the input.
      *
-     * @throws IOException if the input could not be read; all batches before that place were returned
+     * @throws IOException if reading the input has failed; all batches before the failure have already been returned
      */
     @Nullable
     ImportBatch take() throws IOException {
@@ -61,7 +62,10 @@ final class ImportReader implements AutoCloseable {
         return null;
     }
 
-    /** Stops the reader's thread. Does not wait long for it, because it may be blocked in an input without an end. */
+    /**
+     * Stops the background thread. It waits for only about a second, because the thread may be blocked reading from a
+     * pipe that never ends.
+     */
     @Override
     public void close() {
         closed = true;

@@ -23,15 +23,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds where an earlier import of the same file stopped, and reports it to the user.
+ * Finds where an earlier import of the same file stopped, resumes from there, and tells the user.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 final class ImportResumption {
     /**
-     * Where this run begins.
+     * The point from which an import starts or resumes.
      *
-     * @param written the entries that it wrote before it was interrupted
+     * @param written the entries that the import wrote before it was interrupted; an empty range if it starts from the
+     *     beginning
      */
     record Start(ResumePoint from, ImportedRange written) {
         static final Start NEW_DATABASE = new Start(ResumePoint.start(0, ""), new ImportedRange.InLedger(0, -1));
@@ -41,14 +42,16 @@ final class ImportResumption {
     private final String file;
     private final ImportedFile input;
     private final TableName table;
-    /** Whether {@code --into} was given. Such an import does not resume one with {@code --table}. */
+    /**
+     * Whether {@code --into} was given. Such an import never resumes an earlier one that used {@code --table} instead.
+     */
     private final boolean redirected;
 
     private final boolean restart;
 
     private @Nullable ResumePoint resumedAt;
 
-    /** Whether the user may not read how far an earlier import has come. */
+    /** Whether the user lacks permission to read the progress of earlier imports. */
     private boolean journalHidden;
 
     ImportResumption(
@@ -61,7 +64,10 @@ final class ImportResumption {
         this.restart = restart;
     }
 
-    /** The journal of this import; null if the input cannot be read twice. */
+    /**
+     * Hashes and validates the whole file, and returns the journal that records this import's progress. Returns null
+     * for a pipe, which cannot be read twice or resumed.
+     */
     @Nullable
     ImportJournal journal(Author onBehalfOf) throws IOException {
         if (file.equals("-") || !Files.isRegularFile(Path.of(file))) {
@@ -87,7 +93,7 @@ final class ImportResumption {
         }
     }
 
-    /** Finds where this run begins, and moves the input there. */
+    /** Determines where the import starts or resumes, and skips the input to that position. */
     Start start(Database db, OperationInput operations, @Nullable ImportJournal journal) throws IOException {
         String types = ImportJournal.hashOfTypes(input.typeMeaning());
         ImportedRange nothing = ImportedRange.nothing(db);
@@ -108,25 +114,31 @@ final class ImportResumption {
         return new Start(last, written);
     }
 
-    /** Whether an import that came up to this place is unfinished. */
-    private boolean hasRecordsAfter(ResumePoint place) throws IOException {
+    /**
+     * Returns whether the file has a valid operation after the resume point, which means that an import that stopped
+     * there is unfinished.
+     */
+    private boolean hasRecordsAfter(ResumePoint resumePoint) throws IOException {
         try (LineSource source = FileArgument.open(file, session);
                 OperationInput rest = input.open(source, file, table, session.clock())) {
-            rest.skipTo(place.offset(), place.lines());
+            rest.skipTo(resumePoint.offset(), resumePoint.lines());
             while (rest.next()) {
                 try {
                     if (rest.read() instanceof OperationLine) {
                         return true;
                     }
                 } catch (UsageException e) {
-                    // This row would not be written.
+                    // An invalid row would not be written, so it does not count as remaining work.
                 }
             }
             return false;
         }
     }
 
-    /** How far the import has come; null if it never began, or if the user may not read that. */
+    /**
+     * Returns the progress of an earlier import of the file. Returns null if there was none, or if the user lacks
+     * permission to read it. With {@code --restart}, a missing permission is an error.
+     */
     private @Nullable ResumePoint last(Database db, ImportJournal journal) throws IOException {
         try {
             return journal.last(db);
@@ -139,7 +151,11 @@ final class ImportResumption {
         }
     }
 
-    /** @param complete whether no line is left to import */
+    /**
+     * Tells the user whether an earlier import is being resumed, and how many lines failed in it.
+     *
+     * @param complete whether no line is left to import
+     */
     void report(boolean complete) {
         if (journalHidden) {
             session.messages()
@@ -147,8 +163,8 @@ final class ImportResumption {
                             "only auditors may see the progress of earlier imports. The file is read from the beginning, and"
                                     + " batches that were written within the last day are not written again");
         }
-        ResumePoint place = resumedAt;
-        if (place == null) {
+        ResumePoint resumePoint = resumedAt;
+        if (resumePoint == null) {
             return;
         }
         session.messages()
@@ -156,20 +172,20 @@ final class ImportResumption {
                         complete
                                 ? "this file was already imported completely; --restart imports it again"
                                 : "this file was already imported up to line %s: continuing after it; --restart imports it from the beginning"
-                                        .formatted(CountFormat.format(place.lines())));
-        if (place.failed() > 0) {
+                                        .formatted(CountFormat.format(resumePoint.lines())));
+        if (resumePoint.failed() > 0) {
             session.messages()
                     .error(
                             "%s of this file %s never written%s %d; run with --restart --unchanged skip to see the errors"
                                     .formatted(
-                                            CountFormat.format(place.failed(), "line"),
-                                            place.failed() == 1 ? "was" : "were",
-                                            place.failed() == 1 ? ": line" : ", the first is line",
-                                            place.firstFailed()));
+                                            CountFormat.format(resumePoint.failed(), "line"),
+                                            resumePoint.failed() == 1 ? "was" : "were",
+                                            resumePoint.failed() == 1 ? ": line" : ", the first is line",
+                                            resumePoint.firstFailed()));
         }
     }
 
-    /** The lines that this run skips because an earlier one has read them. */
+    /** Returns the number of lines that are skipped because an earlier, resumed import has already processed them. */
     long skippedLines() {
         return resumedAt == null ? 0 : resumedAt.lines();
     }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options for the format of an imported file, and for the fields that are its key and value. */
+/** The picocli mixin with the options that describe an imported file's format, and select its key and value fields. */
 final class InputOptions {
     @Option(
             names = "--format",

@@ -8,17 +8,17 @@ import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clock by which a database counts lifetimes, for input lines with a time to live. The database is asked for its
- * time once, when the first such line is read.
+ * A clock that follows the database's time, used to convert the time to live in an input line to an expiry time. It
+ * queries the database only once, on first use, and then advances with the local monotonic clock.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class LifetimeClock implements InstantSource {
     private final TimeSource database;
-    private final long readNanos = System.nanoTime();
-    private @Nullable Instant begin;
+    private final long createdNanos = System.nanoTime();
+    private @Nullable Instant databaseTimeAtCreation;
 
-    /** The time of the database, in microseconds since the Unix epoch. */
+    /** Supplies the database's current time, in microseconds since the Unix epoch. */
     public interface TimeSource {
         long micros() throws IOException;
     }
@@ -29,19 +29,19 @@ public final class LifetimeClock implements InstantSource {
 
     @Override
     public Instant instant() {
-        Instant known = begin;
+        Instant known = databaseTimeAtCreation;
         if (known == null) {
             try {
                 known = Instant.EPOCH.plus(database.micros(), ChronoUnit.MICROS).minusNanos(elapsed());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            begin = known;
+            databaseTimeAtCreation = known;
         }
         return known.plusNanos(elapsed());
     }
 
     private long elapsed() {
-        return System.nanoTime() - readNanos;
+        return System.nanoTime() - createdNanos;
     }
 }

@@ -6,9 +6,10 @@ import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects that a file's lines name another table than {@code --table}, which applies only to lines without a table.
+ * Detects input lines that name a table other than the one given with {@code --table}. That option applies only to
+ * lines that name no table, which users may not expect.
  *
- * <p>Threading: not thread-safe.
+ * <p>Not thread-safe.
  */
 final class OverriddenTable {
     private final @Nullable TableName given;

@@ -11,16 +11,19 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@code import --into}: replaces the table of every line with the destination table. Lines of a second
- * source table fail, because merging tables would let their keys overwrite each other.
+ * Implements {@code import --into}, by replacing the table of every line with the destination table. Lines from a
+ * second source table fail, because merging tables would let their keys overwrite each other.
  *
- * <p>Threading: not thread-safe.
+ * <p>Not thread-safe.
  */
 final class RedirectedInput implements OperationInput {
     private final OperationInput input;
     private final TableName destination;
 
-    /** The table of the first valid line; null until one was read. */
+    /**
+     * The table named by the first valid line, which all other lines must also name; null until such a line has been
+     * read.
+     */
     private @Nullable TableName source;
 
     RedirectedInput(OperationInput input, TableName destination) {
@@ -40,7 +43,7 @@ final class RedirectedInput implements OperationInput {
             try {
                 line = input.read();
             } catch (UsageException | AmbiguousCellException invalid) {
-                continue; // The import reports this line.
+                continue; // The import itself will report this invalid line.
             }
             try {
                 lines.redirect(line);

@@ -20,10 +20,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The target of an import that writes. It reports implicitly created tables, and counts the rows for the report of a
- * partial import.
+ * Wraps the target of a real import to inform the user. It reports implicitly created tables and an overridden
+ * {@code --table}, and counts the written rows for the report on a partial import.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class ReportingTarget implements ImportTarget {
     private static final int TABLES_SHOWN = 5;
@@ -46,7 +46,7 @@ final class ReportingTarget implements ImportTarget {
         this.bar = bar;
     }
 
-    /** The tables that a batch writes to. */
+    /** Returns the tables that the batch writes to, in the order of their first operations. */
     static Set<TableName> tablesOf(ImportBatch batch) {
         Set<TableName> names = new LinkedHashSet<>();
         for (OperationLine operation : batch.operations()) {
@@ -80,7 +80,10 @@ final class ReportingTarget implements ImportTarget {
         }
     }
 
-    /** Formats table names for a message, such as {@code tables 'a', 'b'}. Of many tables, it gives only the number. */
+    /**
+     * Formats table names for a message, such as {@code tables 'a', 'b'}. For more than five tables, it gives only
+     * their number.
+     */
     static String describe(Collection<TableName> tables) {
         return tables.size() > TABLES_SHOWN
                 ? CountFormat.format(tables.size(), "table")

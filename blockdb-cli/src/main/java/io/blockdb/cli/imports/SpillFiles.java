@@ -10,7 +10,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** Memory-mapped temporary files, each of which disappears with its mapping. */
+/**
+ * Provides off-heap memory from memory-mapped temporary files in a directory. Each file's disk space is freed when its
+ * mapping is garbage-collected.
+ */
 record SpillFiles(Path directory) implements SpillStorage {
     @Override
     public LongBuffer allocate(int bytes) throws IOException {
@@ -19,7 +22,8 @@ record SpillFiles(Path directory) implements SpillStorage {
                 StandardOpenOption.READ,
                 StandardOpenOption.WRITE,
                 StandardOpenOption.DELETE_ON_CLOSE)) {
-            // With a sparse file, a full disk would fail a later memory access instead of this call.
+            // Write zeros to reserve the space. With a sparse file, a full disk would fail a later memory access
+            // instead of this call.
             ByteBuffer zeros = ByteBuffer.allocate(Math.min(bytes, 1 << 16));
             while (file.position() < bytes) {
                 file.write(zeros.clear());

@@ -14,18 +14,22 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one array of each JSON object, such as {@code Records} in {@code {"Records": [...]}}. It replaces the rest by
- * blanks, so the elements keep their bytes, offsets and lines.
+ * A stream filter that extracts one array from each top-level JSON object (the envelope), such as {@code Records} from
+ * {@code {"Records": [...]}}. It replaces everything outside the array, except line breaks, with spaces. The array's
+ * elements therefore keep their bytes, byte offsets and line numbers.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class EnvelopeInput extends InputStream {
-    /** White space, a byte-order mark, a record separator, and the signs of an array of envelopes. */
+    /**
+     * The bytes allowed between top-level objects: white space, a UTF-8 byte-order mark, the RFC 7464 record separator,
+     * and the brackets and commas of an enclosing array.
+     */
     private static final String BETWEEN = " \t\r\n\u00ef\u00bb\u00bf\u001e[,]";
 
     private static final int SUGGESTED_LENGTH_MAX = 100;
 
-    /** A part of the input is not a whole object with the array. */
+    /** Thrown if the input contains anything other than complete JSON objects that have the requested array. */
     public static final class MissingArrayException extends IOException {
         private static final long serialVersionUID = 1L;
         private final String reason;
@@ -35,7 +39,7 @@ public final class EnvelopeInput extends InputStream {
             this.reason = reason;
         }
 
-        /** The message without the line. */
+        /** Returns the error message without its line number. */
         public String reason() {
             return reason;
         }
@@ -44,14 +48,23 @@ public final class EnvelopeInput extends InputStream {
     private final InputStream in;
     private final String field;
 
-    /** The field with one character for each of its bytes. */
-    private final String wanted;
+    /**
+     * The dotted path of the requested array, with one char for each UTF-8 byte, so that it can be compared with
+     * undecoded input.
+     */
+    private final String wantedPath;
 
-    /** For each open object on the way to the array, its path with a dot at the end. */
+    /**
+     * A stack with the path prefix of each open object that leads to the requested array: empty for the top-level
+     * object, then for example "a." and "a.b.".
+     */
     private final Deque<String> paths = new ArrayDeque<>();
 
-    /** The beginning of the last string. */
-    private final StringBuilder name = new StringBuilder();
+    /**
+     * The start of the most recent JSON string, which may be a field name. It is truncated once it is too long to match
+     * the requested path.
+     */
+    private final StringBuilder lastString = new StringBuilder();
 
     private long line = 1;
     private long depth;
@@ -60,17 +73,24 @@ public final class EnvelopeInput extends InputStream {
     private boolean inArray;
     private boolean found;
 
-    /** @param field the name of the array; {@code a.b} is the array b in the object a */
+    /**
+     * Creates a filter that keeps only the given array.
+     *
+     * @param field the name of the array; {@code a.b} means the array b in the object a
+     */
     public EnvelopeInput(InputStream in, String field) {
         this.in = in;
         this.field = field;
-        this.wanted = new String(field.getBytes(UTF_8), ISO_8859_1);
+        this.wantedPath = new String(field.getBytes(UTF_8), ISO_8859_1);
     }
 
-    /** The first field of an object that is an array of objects; null if it has none. */
+    /**
+     * Returns the dotted path of the first field in a JSON object whose value is an array of objects. Returns null if
+     * there is none, or if the text is not a valid JSON object up to that field.
+     */
     public static @Nullable String likelyArray(Reader object) throws IOException {
         try (JsonParser json = ObjectParser.BOUNDED.parser(object)) {
-            json.disable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION); // It would keep all names in memory.
+            json.disable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION); // It keeps all field names in memory.
             return json.nextToken() == JsonToken.START_OBJECT ? likelyArray(json, "") : null;
         } catch (JsonProcessingException e) {
             return null;
@@ -120,14 +140,14 @@ public final class EnvelopeInput extends InputStream {
         if (quoted) {
             quoted = escaped || next != '"';
             escaped = !escaped && next == '\\';
-            if (quoted && name.length() <= wanted.length()) {
-                name.append(next);
+            if (quoted && lastString.length() <= wantedPath.length()) {
+                lastString.append(next);
             }
         } else if (depth == 0 && next != '{') {
             require(BETWEEN.indexOf(next) >= 0);
         } else if (next == '"') {
             quoted = true;
-            name.setLength(0);
+            lastString.setLength(0);
         } else if (next == '{' || next == '[') {
             open(next == '[');
         } else if (next == '}' || next == ']') {
@@ -144,10 +164,10 @@ public final class EnvelopeInput extends InputStream {
             found = false;
             paths.push("");
         } else if (depth == paths.size()) {
-            String path = paths.element() + name;
-            inArray = array && wanted.equals(path);
+            String path = paths.element() + lastString;
+            inArray = array && wantedPath.equals(path);
             found |= inArray;
-            if (!array && wanted.startsWith(path + ".")) {
+            if (!array && wantedPath.startsWith(path + ".")) {
                 paths.push(path + ".");
             }
         }

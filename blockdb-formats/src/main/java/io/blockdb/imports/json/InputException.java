@@ -1,6 +1,6 @@
 package io.blockdb.imports.json;
 
-/** A line or a key template is not valid. The message says why, and does not name the line. */
+/** Thrown if an input line or a key template is invalid. The message gives the reason, but not the line number. */
 public final class InputException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

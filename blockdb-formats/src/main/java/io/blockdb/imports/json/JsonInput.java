@@ -8,52 +8,61 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Splits a text into JSON objects, in memory bounded by the longest object allowed. It recognizes whether there is one
- * object per line, objects over several lines, or an array of objects. Text that is not an object is returned up to the
- * end of its line.
+ * Splits UTF-8 text into JSON objects without parsing them, in memory bounded by the maximum object length. It detects
+ * whether the input has one object per line, objects that span lines, or an array of objects. Text that is not an
+ * object is returned up to the end of its line.
  *
- * <p>If there is one object per line, a truncated line does not affect the next ones.
+ * <p>With one object per line, a truncated line does not affect the following lines.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class JsonInput implements Closeable {
-    /** Longer than any operation: a value of 4 MiB, each byte written as an escape of six characters. */
+    /**
+     * The maximum length of a line or JSON object, in bytes. It is enough for the largest operation: a 4 MiB value with
+     * every byte written as a six-character escape.
+     */
     public static final int LINE_MAX = 26 << 20;
 
     private static final int READ_SIZE = 256 << 10;
 
-    /** Begins each text in a JSON text sequence (RFC 7464). */
+    /** The byte that precedes each JSON text in a JSON text sequence (RFC 7464). */
     private static final byte RECORD_SEPARATOR = 0x1e;
 
     private final InputStream in;
     private final int lineMax;
     private byte[] buffer;
-    /** Offset in the input of {@code buffer[0]}. */
+    /** The byte offset in the input that corresponds to {@code buffer[0]}. */
     private long base;
-    /** The object is {@code buffer[begin, begin + length)}; the buffer is filled up to {@code end}. */
+    /**
+     * The buffer index at which the current object starts. The object is {@code buffer[begin, begin + length)}, and the
+     * buffer is filled up to {@code end}, exclusive.
+     */
     private int begin;
 
     private int length;
     private int end;
     private boolean ended;
-    /** Bytes of the line end after the object. */
-    private int trailing;
+    /** The length in bytes of the line terminator consumed after the current object: 0, 1 or 2. */
+    private int terminatorLength;
 
-    /** Lines that end before the object. */
+    /** The number of input lines that end before the current object. */
     private long linesBefore;
 
-    /** Lines that end in the object or directly after it. */
-    private int breaks;
+    /** The number of line terminators inside the current object or directly after it. */
+    private int lineBreaks;
 
-    private boolean array;
-    /** Whether reading continues in the middle of the input, and so perhaps in an array. */
+    private boolean inArray;
+    /**
+     * Whether reading has just resumed in the middle of the input, where it is not yet known if the position is inside
+     * an array.
+     */
     private boolean resumed;
-    /** Whether objects span several lines. */
-    private boolean spread;
+    /** Whether the input has objects that span several lines. */
+    private boolean multiLine;
 
     private boolean tooLong;
 
-    /** Reads a stream. */
+    /** Creates a splitter that reads from a stream, with objects of at most {@link #LINE_MAX} bytes. */
     public JsonInput(InputStream in) {
         this.in = in;
         this.lineMax = LINE_MAX;
@@ -61,8 +70,8 @@ public final class JsonInput implements Closeable {
     }
 
     /**
-     * Reads the valid JSON {@code text[from, to)} in place, with objects of any length. Offsets are indexes of the
-     * array.
+     * Creates a splitter that reads {@code text[from, to)} without copying it. The text must be valid JSON, and its
+     * objects may have any length. Reported offsets are indexes into the array.
      */
     public JsonInput(byte[] text, int from, int to) {
         this.in = InputStream.nullInputStream();
@@ -71,60 +80,64 @@ public final class JsonInput implements Closeable {
         this.begin = from;
         this.end = to;
         this.ended = true;
-        this.spread = true;
+        this.multiLine = true;
     }
 
-    /** Reads the next object; false at the end of the input. */
+    /** Advances to the next object. Returns false at the end of the input. */
     public boolean next() throws IOException {
-        begin += length + trailing;
-        linesBefore += breaks;
+        begin += length + terminatorLength;
+        linesBefore += lineBreaks;
         length = 0;
-        trailing = 0;
-        breaks = 0;
+        terminatorLength = 0;
+        lineBreaks = 0;
         tooLong = false;
         if (!skipBetween()) {
             return false;
         }
-        if (buffer[begin] == '{' || array) {
-            value();
+        if (buffer[begin] == '{' || inArray) {
+            scanValue();
         } else {
             restOfLine();
         }
         return true;
     }
 
-    /** Number of the object's first line, from 1. */
+    /** Returns the 1-based number of the line on which the current object starts. */
     public long line() {
         return linesBefore + 1;
     }
 
-    /** Offset of the object in the input. */
+    /** Returns the byte offset in the input at which the current object starts. */
     public long start() {
         return base + begin;
     }
 
-    /** The bytes of the object, without its line end. */
+    /** Returns the length of the current object in bytes, excluding its line terminator. */
     public int length() {
         return length;
     }
 
-    /** How many bytes of the input end with the object and its line end. */
+    /** Returns the byte offset in the input just after the current object and its line terminator. */
     public long offset() {
-        return base + begin + length + trailing;
+        return base + begin + length + terminatorLength;
     }
 
-    /** How many lines of the input end in these bytes. */
+    /** Returns the number of input lines that end at or before {@link #offset}. */
     public long linesEnded() {
-        return linesBefore + breaks;
-    }
-
-    /** Whether objects are in an array or span several lines. Then nothing after a damaged object can be read. */
-    public boolean isDocument() {
-        return array || spread;
+        return linesBefore + lineBreaks;
     }
 
     /**
-     * The text of the object. If it spans several lines, they are joined.
+     * Returns whether the objects are in an array or span several lines. In such input, reading cannot recover after a
+     * malformed object.
+     */
+    public boolean isDocument() {
+        return inArray || multiLine;
+    }
+
+    /**
+     * Returns the current object as a string. If the object spans several lines, the white space outside its strings is
+     * removed, which puts it on one line.
      *
      * @throws InputException if the object is too long, or not valid UTF-8
      */
@@ -157,10 +170,10 @@ public final class JsonInput implements Closeable {
     }
 
     /**
-     * Continues after an object. Called before anything is read.
+     * Skips to a position that an earlier read of the same input has reported. Must be called before anything is read.
      *
-     * @param offset bytes of the input to skip
-     * @param lines how many lines end in these bytes
+     * @param offset the number of bytes to skip, as returned by {@link #offset}
+     * @param lines the number of lines that end in those bytes
      */
     public void skipTo(long offset, long lines) throws IOException {
         in.skipNBytes(offset);
@@ -174,7 +187,7 @@ public final class JsonInput implements Closeable {
         in.close();
     }
 
-    /** Reads until {@code buffer[begin + index]} is filled; false if the input ends before. */
+    /** Reads input until {@code buffer[begin + index]} is available. Returns false if the input ends first. */
     private boolean has(int index) throws IOException {
         while (begin + index >= end) {
             if (ended) {
@@ -195,7 +208,7 @@ public final class JsonInput implements Closeable {
         return true;
     }
 
-    /** Whether the byte at an index ends a line. If a line ends with two bytes, the second one does. */
+    /** Returns whether {@code buffer[begin + index]} ends a line. In a CR LF pair, only the LF does. */
     private boolean isLineEnd(int index) throws IOException {
         byte b = buffer[begin + index];
         return b == '\n' || b == '\r' && !(has(index + 1) && buffer[begin + index + 1] == '\n');
@@ -205,22 +218,25 @@ public final class JsonInput implements Closeable {
         return b == ' ' || b == '\t' || b == '\n' || b == '\r';
     }
 
-    /** Skips what is between two objects: white space, record separators, and the brackets and commas of an array. */
+    /**
+     * Skips the bytes between two objects: white space, record separators, byte-order marks, and the brackets and
+     * commas of an enclosing array. Returns false at the end of the input.
+     */
     private boolean skipBetween() throws IOException {
         while (has(0)) {
             byte b = buffer[begin];
             if (isBlank(b) || b == RECORD_SEPARATOR) {
                 linesBefore += isLineEnd(0) ? 1 : 0;
             } else if (b == (byte) 0xef && has(2) && buffer[begin + 1] == (byte) 0xbb) {
-                begin += 2; // a byte-order mark, at the beginning or between joined files
+                begin += 2; // a byte-order mark, which concatenated files may also have in the middle
             } else {
-                array |= resumed && (b == ',' || b == ']');
+                inArray |= resumed && (b == ',' || b == ']');
                 resumed = false;
-                if (b == '[' && !array) {
-                    array = true;
-                } else if (b == ']' && array) {
-                    array = false;
-                } else if (b != ',' || !array) {
+                if (b == '[' && !inArray) {
+                    inArray = true;
+                } else if (b == ']' && inArray) {
+                    inArray = false;
+                } else if (b != ',' || !inArray) {
                     return true;
                 }
             }
@@ -229,8 +245,11 @@ public final class JsonInput implements Closeable {
         return false;
     }
 
-    /** Finds the end of a value: its last bracket, or in an array the next comma. */
-    private void value() throws IOException {
+    /**
+     * Scans the JSON value at {@code begin}, and sets {@code length}. The value ends at its closing bracket or, if it
+     * is a scalar in an array, before the next comma or bracket.
+     */
+    private void scanValue() throws IOException {
         int depth = 0;
         boolean quoted = false;
         for (int i = 0; ; i++) {
@@ -240,12 +259,12 @@ public final class JsonInput implements Closeable {
             }
             byte b = buffer[begin + i];
             if (b == '\n' || b == '\r') {
-                if (isLineEnd(i) && endsHere(i, quoted)) {
+                if (isLineEnd(i) && isTruncatedAt(i, quoted)) {
                     length = i;
                     restOfLine();
                     return;
                 }
-                breaks += isLineEnd(i) ? 1 : 0;
+                lineBreaks += isLineEnd(i) ? 1 : 0;
             } else if (quoted) {
                 if (b == '\\') {
                     i += has(i + 1) && buffer[begin + i + 1] >= ' ' ? 1 : 0;
@@ -267,18 +286,19 @@ public final class JsonInput implements Closeable {
                 return;
             }
             if (i > lineMax) {
-                tooLong();
+                skipTooLong();
                 return;
             }
         }
     }
 
     /**
-     * Whether an object that is open at the end of a line is truncated there, and does not continue on the next line.
+     * Returns whether an object that is still open at a line break is truncated there, rather than continued on the
+     * next line. If it continues, the input is treated as multi-line from then on.
      */
-    private boolean endsHere(int index, boolean quoted) throws IOException {
+    private boolean isTruncatedAt(int index, boolean quoted) throws IOException {
         if (quoted && isDocument()) {
-            throw new IOException("line " + (linesBefore + breaks + 1)
+            throw new IOException("line " + (linesBefore + lineBreaks + 1)
                     + ": not valid JSON: a string is not closed at the end of the line");
         }
         if (isDocument()) {
@@ -288,21 +308,24 @@ public final class JsonInput implements Closeable {
         while (has(next) && isBlank(buffer[begin + next])) {
             next++;
         }
-        // If there is one object per line, the next one begins without a blank before it.
+        // With one object per line, the next object starts at the left margin. An indented brace is a nested object.
         boolean atMargin = !has(next)
                 || buffer[begin + next] == RECORD_SEPARATOR
                 || buffer[begin + next] == '{' && isBlankLineEnd(buffer[begin + next - 1]);
-        spread = !quoted && !atMargin;
-        return !spread;
+        multiLine = !quoted && !atMargin;
+        return !multiLine;
     }
 
     private static boolean isBlankLineEnd(byte b) {
         return b == '\n' || b == '\r';
     }
 
-    /** Includes the line end. Other text on the line is the next object, or an error that is reported with this one. */
+    /**
+     * Consumes the rest of the line after a complete object, unless the object is in an array or another object follows
+     * on the same line. Any other trailing text becomes part of the current object, which then fails to parse.
+     */
     private void afterValue() throws IOException {
-        if (array) {
+        if (inArray) {
             return;
         }
         int at = length;
@@ -318,23 +341,26 @@ public final class JsonInput implements Closeable {
         restOfLine();
     }
 
-    /** Extends the text to the end of the line, without the line end. */
+    /** Extends the current object to the end of its line, and counts the line terminator separately. */
     private void restOfLine() throws IOException {
         while (has(length) && buffer[begin + length] != '\n' && buffer[begin + length] != '\r') {
             length++;
             if (length > lineMax) {
-                tooLong();
+                skipTooLong();
                 return;
             }
         }
         if (has(length)) {
-            trailing = !isLineEnd(length) ? 2 : 1;
-            breaks++;
+            terminatorLength = !isLineEnd(length) ? 2 : 1;
+            lineBreaks++;
         }
     }
 
-    /** Skips the line. */
-    private void tooLong() throws IOException {
+    /**
+     * Handles an object that exceeds the maximum length, by skipping the rest of its line. Throws if the input is an
+     * array or has multi-line objects, because reading cannot recover there.
+     */
+    private void skipTooLong() throws IOException {
         if (isDocument()) {
             throw new IOException(
                     "line " + line() + ": the JSON object that begins here is longer than " + (LINE_MAX >> 20) + " MB");

@@ -10,25 +10,42 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the key of a JSON object from its fields. Numbers and booleans keep their text. {@code a.b} is the field b in
- * the object a, unless there is a field with the name {@code a.b}.
+ * Builds a record's key from the fields of a JSON object, according to a {@link KeyTemplate}. Numbers and booleans are
+ * used exactly as written. The name {@code a.b} means field b of the nested object a, unless a field is literally named
+ * {@code a.b}.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class KeyFields {
-    /** No key has more bytes. A template that repeats a long field must not fill the memory. */
+    /**
+     * The maximum length of a key, in bytes. Building stops beyond it, so that a template that repeats a long field
+     * cannot exhaust memory.
+     */
     private static final int KEY_LENGTH_MAX = 64_000;
 
     private final ObjectParser objects;
     private final KeyTemplate key;
-    /** The values of the fields that key and value need; null until a field is found. */
+    /**
+     * Maps each field that is needed for the key or the value to its text in the current object, or to null if it has
+     * not been found.
+     */
     private final Map<String, @Nullable String> found = new HashMap<>();
-    /** How deeply nested each field was found. If two fields match a name, the one nearer to the top is used. */
+    /**
+     * The nesting depth at which each field was found. If two fields match the same dotted name, the less deeply nested
+     * one wins.
+     */
     private final Map<String, Integer> depths = new HashMap<>();
-    /** The objects to search: {@code a} and {@code a.b} for a field {@code a.b.c}. */
+    /**
+     * The paths of the nested objects that must be searched, such as {@code a} and {@code a.b} for the field
+     * {@code a.b.c}.
+     */
     private final Set<String> parents = new HashSet<>();
 
-    /** @param valueField a further field that {@link #required} can return, or null */
+    /**
+     * Creates a key builder for a template.
+     *
+     * @param valueField an additional field to extract, which {@link #required} can then return; null for none
+     */
     public KeyFields(ObjectParser objects, KeyTemplate key, @Nullable String valueField) {
         this.objects = objects;
         this.key = key;
@@ -48,12 +65,12 @@ public final class KeyFields {
     }
 
     /**
-     * The key of an object.
+     * Parses a line with one JSON object, and returns the key built from its fields.
      *
-     * @param number the number of its line
-     * @throws InputException if the line is not one object, or lacks a field
+     * @param lineNumber the number that replaces <code>{#line}</code> in the template
+     * @throws InputException if the line is not exactly one object, or lacks a field of the template
      */
-    public String key(long number, String line) throws IOException {
+    public String key(long lineNumber, String line) throws IOException {
         found.replaceAll((field, last) -> null);
         objects.parse(line, parser -> collect(parser, "", 0));
         StringBuilder built = new StringBuilder();
@@ -64,12 +81,15 @@ public final class KeyFields {
             built.append(
                     part.isField()
                             ? required(part.text())
-                            : part.isLine() ? KeyTemplate.lineNumber(number) : part.text());
+                            : part.isLine() ? KeyTemplate.lineNumber(lineNumber) : part.text());
         }
         return built.toString();
     }
 
-    /** Collects the needed fields of an object. The prefix is the name of the object and a dot, or empty at the top. */
+    /**
+     * Extracts the needed fields from the object that the parser has just entered. The prefix is that object's path
+     * followed by a dot, or empty for the top-level object.
+     */
     private void collect(JsonParser parser, String prefix, int depth) throws IOException {
         while (parser.nextToken() != JsonToken.END_OBJECT) {
             String field = prefix.isEmpty() ? parser.currentName() : prefix + parser.currentName();
@@ -95,7 +115,11 @@ public final class KeyFields {
         return parser.getText();
     }
 
-    /** A field of the last object. */
+    /**
+     * Returns the text of a key field or the value field in the object last passed to {@link #key(long, String)}.
+     *
+     * @throws InputException if that object lacks the field
+     */
     public String required(String field) {
         String text = found.get(field);
         if (text == null) {

@@ -4,24 +4,28 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Describes how a key is made of the fields of a row: one field, or a template such as
- * {@code order/{year}/{id}}. In a template, <code>{{</code> and <code>}}</code> are braces, and <code>{#line}</code> is
- * the number of the line.
+ * Describes how a record's key is built from the fields of a row: from one field, or from a template such as {@code
+ * order/{year}/{id}}. In a template, <code>{{</code> and <code>}}</code> are literal braces, and <code>{#line}</code>
+ * is the row's line number.
  *
- * <p>Threading: immutable.
+ * <p>Immutable.
  */
 public final class KeyTemplate {
     private static final String LINE = "#line";
 
     private static final int LINE_DIGITS = 10;
 
-    /** A part of a key: the value of a field, the line number, or fixed text. */
+    /**
+     * One segment of a template: a field reference, the line number, or literal text.
+     *
+     * @param text the field's name or the literal text; empty for the line number
+     */
     public record Part(String text, boolean isField) {
         private static final Part LINE_NUMBER = new Part("", false);
 
-        /** Whether this part is the line number. */
+        /** Returns whether this segment stands for the line number. */
         public boolean isLine() {
-            return equals(LINE_NUMBER); // fixed text is never empty
+            return equals(LINE_NUMBER); // unambiguous, because literal text is never empty
         }
     }
 
@@ -31,16 +35,16 @@ public final class KeyTemplate {
         this.parts = List.copyOf(parts);
     }
 
-    /** The key is the field's value. */
+    /** Returns a template whose key is the value of a single field. */
     public static KeyTemplate ofField(String field) {
         return new KeyTemplate(List.of(new Part(field, true)));
     }
 
     /**
-     * Parses a template.
+     * Parses a template such as {@code order/{year}/{id}}.
      *
-     * @param option the name under which the user gave it, for messages
-     * @throws InputException if a brace is not closed or not opened, or the template names no field
+     * @param option the name of the option that supplied the template, for error messages
+     * @throws InputException if the braces are unbalanced, or the template has no placeholder
      */
     public static KeyTemplate parse(String option, String template) {
         List<Part> parts = new ArrayList<>();
@@ -86,13 +90,13 @@ public final class KeyTemplate {
         }
     }
 
-    /** A line number with ten digits, so that keys sort in the order of the lines. */
+    /** Formats a line number with leading zeros to ten digits, so that keys sort in line order. */
     public static String lineNumber(long line) {
         String digits = Long.toString(line);
         return "0".repeat(Math.max(0, LINE_DIGITS - digits.length())) + digits;
     }
 
-    /** The parts of the key in order. */
+    /** Returns the template's segments, in order. */
     public List<Part> parts() {
         return parts;
     }

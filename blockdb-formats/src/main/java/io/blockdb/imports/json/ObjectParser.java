@@ -10,24 +10,31 @@ import java.io.IOException;
 import java.io.Reader;
 import java.util.regex.Pattern;
 
-/** Parses lines with one JSON object each. Duplicate fields are refused. It keeps nothing of a line. */
+/**
+ * Parses input lines that each contain one JSON object, and rejects duplicate field names. It keeps no state between
+ * lines, not even a cache of field names.
+ */
 public final class ObjectParser {
-    /** Reads the fields of an object, up to its end. */
+    /** A callback that consumes the fields of a JSON object. */
     public interface Fields {
-        /** Reads the fields. */
+        /** Reads the object's fields, from just after its opening brace up to and including its closing brace. */
         void read(JsonParser parser) throws IOException;
     }
 
-    /** Parts of Jackson's messages that do not help a user: positions within the line, and settings of the parser. */
+    /**
+     * Matches the parts of Jackson's error messages that do not help a user: positions within the line, and advice
+     * about parser settings.
+     */
     private static final Pattern PARSER_ADVICE = Pattern.compile(
             " ?\\(start marker at .*| ?\\(consider enabling .*|: enable `JsonReadFeature.*|, from `Stream[^`]*`",
             Pattern.DOTALL);
 
-    /** For a file of the user, with objects of any size. */
+    /** The parser for files that the command line reads. It does not limit the number of tokens in an object. */
     public static final ObjectParser OF_FILES = new ObjectParser(-1);
 
     /**
-     * For a server. It limits the names, values and brackets of a line, and so the memory that finds duplicate fields.
+     * The parser for input that a server receives. It limits a line to 100,000 tokens, which bounds the memory used to
+     * detect duplicate fields.
      */
     public static final ObjectParser BOUNDED = new ObjectParser(100_000);
 
@@ -45,7 +52,11 @@ public final class ObjectParser {
                 .build();
     }
 
-    /** @throws InputException if the line is not exactly one JSON object */
+    /**
+     * Parses a line, and passes the parser to the callback to read the object's fields.
+     *
+     * @throws InputException if the line is not exactly one JSON object
+     */
     public void parse(String line, Fields fields) throws IOException {
         try (JsonParser parser = json.createParser(line)) {
             if (parser.nextToken() != JsonToken.START_OBJECT) {
@@ -64,11 +75,11 @@ public final class ObjectParser {
         return json.createParser(text);
     }
 
-    /** The message for text that is not valid JSON. */
+    /** Converts a Jackson parse error to a message for the user, with the column number if known. */
     public static String problem(JsonProcessingException e) {
-        String place =
+        String location =
                 e.getLocation() == null ? "" : " at column " + e.getLocation().getColumnNr();
         String what = String.valueOf(e.getOriginalMessage());
-        return "not valid JSON" + place + ": " + PARSER_ADVICE.matcher(what).replaceAll("");
+        return "not valid JSON" + location + ": " + PARSER_ADVICE.matcher(what).replaceAll("");
     }
 }

@@ -2,7 +2,7 @@ package io.blockdb.imports.rows;
 
 import java.util.Locale;
 
-/** What {@code --type} accepts. */
+/** The types that the import option {@code --type} can give a column. */
 public enum ColumnType {
     TEXT,
     NUMBER,

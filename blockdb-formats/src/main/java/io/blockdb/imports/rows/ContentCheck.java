@@ -3,9 +3,12 @@ package io.blockdb.imports.rows;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** Looks at the bytes of a file while they are read for another purpose. It may stop before the end. */
+/**
+ * A callback that inspects a file's content during a pass that is made anyway, such as hashing the file or validating
+ * its encoding.
+ */
 @FunctionalInterface
 public interface ContentCheck {
-    /** Reads as much as it needs. */
+    /** Inspects the content, and throws if it is invalid. The method may return before the end of the stream. */
     void read(InputStream file) throws IOException;
 }

@@ -7,16 +7,16 @@ import org.jspecify.annotations.Nullable;
 public enum DataFormat {
     /** One JSON object per line. */
     JSONL,
-    /** Fields separated by commas, after a header. */
+    /** Comma-separated values, with a header row. */
     CSV,
-    /** Fields separated by tabs, after a header. */
+    /** Tab-separated values, with a header row. */
     TSV,
-    /** An Excel workbook. An import recognizes it by its content, and no export writes it. */
+    /** An Excel workbook. Imports detect this format from the file's content, and exports never produce it. */
     XLSX;
 
     /**
-     * The given format. Without one, the ending of the file decides: {@code .csv} or {@code .tsv}, also before
-     * {@code .gz}. Any other file is JSON lines.
+     * Returns the given format or, if that is null, the format that the file extension implies. The extensions
+     * {@code .csv} and {@code .tsv} may be followed by {@code .gz}. Any other name means JSON lines.
      */
     public static DataFormat of(@Nullable DataFormat given, String file) {
         if (given != null) {

@@ -15,12 +15,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts dates to ISO 8601. A time of day after the date is kept.
+ * Converts the cells of a date column to ISO 8601. A time of day after the date is preserved.
  *
- * <p>It does not hand the user's format to {@link DateTimeFormatter}. There, {@code DD}, {@code mm} and {@code YYYY}
- * are the day of the year, the minute and the year of the week, which nobody means.
+ * <p>The user's date format is interpreted here, not by {@link DateTimeFormatter}. That class would read {@code DD},
+ * {@code mm} and {@code YYYY} as day of year, minute and week-based year, which users never intend.
  *
- * <p>Threading: immutable.
+ * <p>Immutable.
  */
 final class DateCellConverter {
     private static final String TIME = "(?:(?:T|,? +)(?<hour>\\d{1,2}):(?<minute>\\d\\d)"
@@ -30,38 +30,43 @@ final class DateCellConverter {
     private static final Pattern YEAR_FIRST =
             Pattern.compile("(?<year>\\d{4})(?<gap>[-/.])(?<month>\\d{1,2})\\k<gap>(?<day>\\d{1,2})" + TIME);
 
-    /** The forms that have one meaning. */
-    private static final List<Pattern> CERTAIN = List.of(
+    /**
+     * The date notations that are unambiguous: those that start with a four-digit year, or have a month name and a
+     * four-digit year.
+     */
+    private static final List<Pattern> UNAMBIGUOUS = List.of(
             YEAR_FIRST,
             Pattern.compile("(?<day>\\d{1,2})[- ](?<month>[A-Za-z]{3,9})[- ](?<year>\\d{4})" + TIME),
             Pattern.compile("(?<month>[A-Za-z]{3,9}) (?<day>\\d{1,2}),? (?<year>\\d{4})" + TIME));
 
-    /** The forms in which day and month, or day and year, may be exchanged. */
-    private static final Pattern EITHER = Pattern.compile(
+    /** Matches the date notations that may be ambiguous, because day and month, or day and year, could be swapped. */
+    private static final Pattern POSSIBLY_AMBIGUOUS = Pattern.compile(
             "(?<day>\\d{1,2})(?<gap>[-/. ])(?<month>\\d{1,2}|[A-Za-z]{3,9})\\k<gap>(?<year>\\d{4}|\\d\\d)" + TIME);
 
     private static final Pattern DIGITS_ONLY = Pattern.compile("\\d{6}|\\d{8}");
     private static final Pattern FORMAT_PART = Pattern.compile("(?i)d+|m+|y+|.");
     private static final Pattern FORMAT_TIME = Pattern.compile("(?i)(?:'T'|T|,? +)h{1,2}:mm.*");
 
-    /** As in POSIX, the years 69 to 99 are 1969 to 1999, and 00 to 68 are 2000 to 2068. */
-    private static final int FIRST_OF_OLD_CENTURY = 69;
+    /** The pivot for two-digit years. As in POSIX, 69 to 99 mean 1969 to 1999, and 00 to 68 mean 2000 to 2068. */
+    private static final int TWO_DIGIT_YEAR_PIVOT = 69;
 
     private final @Nullable String format;
     private final List<Pattern> forms;
 
     /**
-     * @param format such as {@code dd.MM.yyyy}; null: only dates that have one meaning are read
+     * Creates a converter for a date format. Year-first dates such as 2026-03-04 are accepted whatever the format.
+     *
+     * @param format such as {@code dd.MM.yyyy}; null to accept only unambiguous dates
      * @throws UsageException if the format does not have a day, a month and a year
      */
     DateCellConverter(@Nullable String format) {
         this.format = format;
-        this.forms = format == null ? CERTAIN : List.of(compile(format), YEAR_FIRST);
+        this.forms = format == null ? UNAMBIGUOUS : List.of(compile(format), YEAR_FIRST);
     }
 
     private static Pattern compile(String format) {
         String date = FORMAT_TIME.matcher(Cells.plain(format)).replaceFirst("").toLowerCase(Locale.ROOT);
-        // Without a separator, only leading zeros tell where a part ends.
+        // If the format has parts without a separator between them, day and month need exactly two digits.
         String digits = date.matches(".*(dmm?(?!m)|(?<!m)mm?[dy]|y[dm]|dy).*") ? "\\d\\d" : "\\d{1,2}";
         StringBuilder pattern = new StringBuilder();
         StringBuilder letters = new StringBuilder();
@@ -84,19 +89,20 @@ final class DateCellConverter {
         return Pattern.compile(pattern + TIME);
     }
 
-    /** Whether a cell has the form of a date, in any order of its parts. */
+    /** Returns whether a cell looks like a date, with its day, month and year in any supported order. */
     static boolean isDate(String cell) {
         String plain = Cells.plain(cell);
-        return EITHER.matcher(plain).matches()
-                || CERTAIN.stream().anyMatch(form -> form.matcher(plain).matches());
+        return POSSIBLY_AMBIGUOUS.matcher(plain).matches()
+                || UNAMBIGUOUS.stream().anyMatch(form -> form.matcher(plain).matches());
     }
 
     /**
-     * Returns {@code 2026-03-04}, or {@code 2026-03-04T09:30:00} with the offset that the cell may have.
+     * Converts a cell to a date such as {@code 2026-03-04}, or a time such as {@code 2026-03-04T09:30:00} followed by
+     * the cell's UTC offset if it has one.
      *
-     * @param cell {@link Cells#plain}, and not empty
+     * @param cell not empty, and normalised by {@link Cells#plain}
      * @throws UsageException if the cell is not a date
-     * @throws AmbiguousCellException if it can be two dates, or if it shows that the format may be wrong
+     * @throws AmbiguousCellException if the cell could be either of two dates, or suggests that the format is wrong
      */
     String convert(String cell) {
         for (Pattern form : forms) {
@@ -104,30 +110,31 @@ final class DateCellConverter {
             if (parts.matches()) {
                 String date = iso(parts, "day", "month");
                 if (date == null && format != null && !form.equals(YEAR_FIRST)) {
-                    refuseExchanged(cell, parts, format);
+                    rejectIfSwapped(cell, parts, format);
                 }
-                return existing(cell, date);
+                return requireValid(cell, date);
             }
         }
         if (format != null) {
             throw new UsageException("expected a date as " + format + ", found " + Cells.shown(cell));
         }
-        Matcher parts = EITHER.matcher(cell);
+        Matcher parts = POSSIBLY_AMBIGUOUS.matcher(cell);
         if (parts.matches()) {
-            return either(cell, parts);
+            return resolveDayAndMonth(cell, parts);
         }
         if (DIGITS_ONLY.matcher(cell).matches()) {
-            throw unordered(cell, cell.length() == 8 ? "yyyyMMdd" : "yyMMdd");
+            throw ambiguousYear(cell, cell.length() == 8 ? "yyyyMMdd" : "yyMMdd");
         }
         throw new UsageException("expected a date such as 2026-03-31, found " + Cells.shown(cell)
                 + "; --date-format describes other forms");
     }
 
     /**
-     * If the format has day and month in the wrong order, the first twelve days of each month would be misread. With
-     * points between them, the day comes first everywhere, so such a cell is only a mistake.
+     * Throws an {@link AmbiguousCellException} if a cell that is invalid in the user's format would be valid with day
+     * and month swapped. The format may then be wrong, and would silently misread the first twelve days of each month.
+     * Formats that start with "dd." are exempt: dotted dates put the day first everywhere, so only the cell is wrong.
      */
-    private static void refuseExchanged(String cell, Matcher parts, String format) {
+    private static void rejectIfSwapped(String cell, Matcher parts, String format) {
         boolean usual = format.toLowerCase(Locale.ROOT).matches("dd?\\..*");
         if (!usual && parts.group("month").length() <= 2 && iso(parts, "month", "day") != null) {
             throw new AmbiguousCellException(Cells.shown(cell) + " is a date only if day and month of " + option(format)
@@ -135,10 +142,11 @@ final class DateCellConverter {
         }
     }
 
-    private static String either(String cell, Matcher parts) {
+    private static String resolveDayAndMonth(String cell, Matcher parts) {
         String gap = parts.group("gap");
         if (parts.group("year").length() == 2) {
-            throw unordered(cell, String.join(gap, "dd", parts.group("month").length() > 2 ? "MMM" : "MM", "yy"));
+            throw ambiguousYear(
+                    cell, String.join(gap, "dd", parts.group("month").length() > 2 ? "MMM" : "MM", "yy"));
         }
         String dayFirst = iso(parts, "day", "month");
         String monthFirst = parts.group("month").length() > 2 ? null : iso(parts, "month", "day");
@@ -147,10 +155,10 @@ final class DateCellConverter {
                     + option(String.join(gap, "dd", "MM", "yyyy")) + " and " + monthFirst + " with "
                     + option(String.join(gap, "MM", "dd", "yyyy")) + ": add one of these options");
         }
-        return existing(cell, dayFirst != null ? dayFirst : monthFirst);
+        return requireValid(cell, dayFirst != null ? dayFirst : monthFirst);
     }
 
-    private static AmbiguousCellException unordered(String cell, String example) {
+    private static AmbiguousCellException ambiguousYear(String cell, String example) {
         return new AmbiguousCellException(Cells.shown(cell)
                 + " does not show which digits are the year: add a format such as " + option(example));
     }
@@ -159,21 +167,24 @@ final class DateCellConverter {
         return "--date-format " + (format.contains(" ") ? "'" + format + "'" : format);
     }
 
-    private static String existing(String cell, @Nullable String iso) {
+    private static String requireValid(String cell, @Nullable String iso) {
         if (iso == null) {
             throw new UsageException("expected a date, found " + Cells.shown(cell) + ", which does not exist");
         }
         return iso;
     }
 
-    /** Reads the day and the month from the groups with these names. Null if there is no such date or time. */
-    private static @Nullable String iso(Matcher parts, String day, String month) {
+    /**
+     * Returns the matched date and any time in ISO 8601, or null if no such date or time exists. The two names select
+     * the capturing groups to read as day and month, so that callers can swap them.
+     */
+    private static @Nullable String iso(Matcher parts, String dayGroup, String monthGroup) {
         int year = number(parts, "year");
         if (parts.group("year").length() == 2) {
-            year += year < FIRST_OF_OLD_CENTURY ? 2000 : 1900;
+            year += year < TWO_DIGIT_YEAR_PIVOT ? 2000 : 1900;
         }
         try {
-            LocalDate date = LocalDate.of(year, month(parts.group(month)), number(parts, day));
+            LocalDate date = LocalDate.of(year, month(parts.group(monthGroup)), number(parts, dayGroup));
             return parts.group("hour") == null ? date.toString() : date + "T" + time(parts);
         } catch (DateTimeException e) {
             return null;
@@ -218,7 +229,7 @@ final class DateCellConverter {
         return ZoneOffset.of(offset).getId();
     }
 
-    /** 0 if the part is missing. */
+    /** Returns the value of a named capturing group as an integer, or 0 if the group did not match. */
     private static int number(Matcher parts, String name) {
         String digits = parts.group(name);
         return digits == null ? 0 : Integer.parseInt(digits);

@@ -12,30 +12,36 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lines of an export with definitions. The file has three sections, and a {@link Mark} ends each: the definitions,
- * and two sections of records.
+ * Reads the lines of a file written by {@code export --definitions}. The file has three sections, each ended by a
+ * {@link Mark} line: the definitions, followed by two sections of records.
  *
- * <p>No line of the file is an operation. So an import that does not know the format writes no record without the holds
- * and periods that protect it.
+ * <p>No line of the file is valid as an ordinary import operation. A release that does not support this format
+ * therefore cannot import the records without the legal holds and retention periods that protect them.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class DefinitionsInput implements OperationInput {
-    /** The first field of the file, with the version of the format. Older releases show this name in their error. */
+    /**
+     * The name of the file's first JSON field, whose value is the format version. The name is the command that imports
+     * the file, because older releases print it in their error message.
+     */
     public static final String FIRST_FIELD = "import --definitions";
 
-    /** The type of a record's line. */
+    /** The value of the {@code type} field in a line that holds a record. */
     public static final String RECORD = "record";
 
     private static final Pattern LAST_LINE = Pattern.compile("\\{\"section\":\"end\",\"records\":(\\d{1,18})}");
 
-    /** A line that ends a section. */
+    /** A marker line that ends a section of the export file. */
     public enum Mark {
-        /** The records follow that are erasable although their table no longer is, or the other way round. */
+        /**
+         * Precedes the records that predate a change to their table's erasable setting: they are erasable although the
+         * table no longer is, or the reverse.
+         */
         EARLIER_RECORDS("records from before an alter"),
-        /** All other records follow. */
+        /** Precedes the main section, which has all records that match their table's current erasable setting. */
         RECORDS("records"),
-        /** Nothing follows. Its line also has the number of records: see {@link DefinitionsInput#lastLine}. */
+        /** Ends the file. The actual line also has the number of records; see {@link DefinitionsInput#lastLine}. */
         END("end");
 
         private static final List<Mark> PLAIN = List.of(EARLIER_RECORDS, RECORDS);
@@ -47,7 +53,7 @@ public final class DefinitionsInput implements OperationInput {
             this.line = "{\"section\":\"" + name + "\"}";
         }
 
-        /** The text of the line. */
+        /** Returns the marker line as JSON. */
         public String line() {
             return line;
         }
@@ -63,22 +69,25 @@ public final class DefinitionsInput implements OperationInput {
         this.parser = new OperationParser(TableName.DEFAULT, clock);
     }
 
-    /** Whether a file with this first line is an export with definitions. */
+    /** Returns whether the line is the first line of a file written by {@code export --definitions}. */
     public static boolean isFirstLine(String line) {
         return line.startsWith("{\"" + FIRST_FIELD + "\":");
     }
 
-    /** The line of {@link Mark#END} in a file with a number of records. */
+    /** Returns the last line ({@link Mark#END}) of an export file that has the given number of records. */
     public static String lastLine(long records) {
         return "{\"section\":\"end\",\"records\":" + records + "}";
     }
 
-    /** The number of records that the last line names. Valid once that line was read. */
+    /** Returns the record count stated in the file's last line, or 0 until that line has been read. */
     public long exportedRecords() {
         return exportedRecords;
     }
 
-    /** Goes to the next line; false at the end of the section. The call after that begins the next section. */
+    /**
+     * Advances to the next line. Returns false at a section marker or at the end of the file. After a marker, the next
+     * call starts the following section.
+     */
     @Override
     public boolean next() throws IOException {
         mark = null;
@@ -100,15 +109,17 @@ public final class DefinitionsInput implements OperationInput {
         return mark == null;
     }
 
-    /** The line that has ended the section; null if the file has ended. */
+    /**
+     * Returns the marker at which {@link #next} has just returned false, or null if it did so at the end of the file.
+     */
     public @Nullable Mark mark() {
         return mark;
     }
 
     /**
-     * The text of the line.
+     * Returns the text of the current line.
      *
-     * @throws UsageException if it is too long, or not valid UTF-8
+     * @throws UsageException if the line is too long, or not valid UTF-8
      */
     public String text() {
         try {

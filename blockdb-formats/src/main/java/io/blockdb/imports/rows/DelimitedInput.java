@@ -11,21 +11,22 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the rows and fields of CSV and TSV, in memory bounded by the longest row allowed.
+ * A streaming parser for the rows and fields of CSV and TSV, whose memory use is bounded by the maximum row length.
  *
  * <p>A dialect with quotes follows RFC 4180. A field that begins with a quote ends at the next quote that is not
- * doubled, and may contain separators and line breaks. Blanks and tabs after it are skipped. A quote elsewhere is an
- * ordinary character. A row ends with a line feed, a carriage return, or both.
+ * doubled, and may contain separators and line breaks. Spaces and tabs after the closing quote are skipped. A quote
+ * anywhere else is an ordinary character. A row ends with LF, CR or CR LF.
  *
- * <p>A dialect with escapes has {@code \t}, {@code \n}, {@code \r} and {@code \\}, and the rarer ones that MySQL and
- * PostgreSQL write. A field with only {@code \N} is empty. Any other backslash is an ordinary character, and so are
- * quotes. A row ends with a line feed, with or without a carriage return before it.
+ * <p>A dialect with escapes supports {@code \t}, {@code \n}, {@code \r} and {@code \\}, and the rarer escapes that
+ * MySQL and PostgreSQL write. A field that consists of {@code \N} is empty. Any other backslash is an ordinary
+ * character, and so are quotes. A row ends with LF or CR LF.
  *
- * <p>Empty lines are skipped. So is a byte-order mark before any row, because files may have been joined.
+ * <p>Empty lines are skipped. A byte-order mark is skipped at the start of any row, because files may have been
+ * concatenated.
  *
- * <p>A malformed row is skipped up to the end of the line where the error is found. The next row begins there.
+ * <p>After a syntax error, the rest of that line is skipped, and the next row starts on the following line.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class DelimitedInput implements Closeable {
     static final int READ_SIZE = 256 << 10;
@@ -41,18 +42,24 @@ final class DelimitedInput implements Closeable {
     private final int rowMax;
 
     private byte[] buffer;
-    /** Offset in the input of {@code buffer[0]}. */
+    /** The byte offset in the input that corresponds to {@code buffer[0]}. */
     private long base;
-    /** The row is {@code buffer[begin, after)}; the buffer is filled up to {@code end}. */
+    /**
+     * The buffer index at which the current row starts. The row is {@code buffer[begin, after)}, and the buffer is
+     * filled up to {@code end}, exclusive.
+     */
     private int begin;
 
     private int after;
     private int end;
-    /** Whether the end of the input was reached. */
+    /** Whether the underlying stream has reached its end. The buffer may still contain rows. */
     private boolean ended;
 
-    /** Whether a line has ended with a line feed. Then a carriage return alone may belong to a field. */
-    private boolean lineFeeds;
+    /**
+     * Whether an earlier row has ended with LF. In such a file, a lone CR may be part of a field instead of a line
+     * terminator.
+     */
+    private boolean seenLineFeed;
 
     private int count;
     private int[] starts = new int[32];
@@ -60,14 +67,14 @@ final class DelimitedInput implements Closeable {
     private boolean[] escaped = new boolean[32];
 
     private long line = 1;
-    private int breaks;
+    private int lineBreaks;
     private @Nullable String problem;
 
     DelimitedInput(InputStream in, Dialect dialect) {
         this(in, dialect, READ_SIZE, LineInput.LINE_MAX);
     }
 
-    /** Sets the first size of the buffer and the length of the longest row. */
+    /** Creates a parser with the given initial buffer size and maximum row length, both in bytes. */
     DelimitedInput(InputStream in, Dialect dialect, int readSize, int rowMax) {
         this.in = in;
         this.dialect = dialect;
@@ -77,15 +84,15 @@ final class DelimitedInput implements Closeable {
         this.rowMax = rowMax;
     }
 
-    /** Reads the next row; false at the end of the input. */
+    /** Advances to the next row that is not an empty line. Returns false at the end of the input. */
     boolean next() throws IOException {
         for (; ; ) {
-            line += breaks;
-            breaks = 0;
+            line += lineBreaks;
+            lineBreaks = 0;
             begin = after;
             int found = scan();
             while (found == MORE) {
-                found = refill() ? scan() : tooLong();
+                found = refill() ? scan() : skipTooLong();
             }
             if (found == END) {
                 return false;
@@ -97,25 +104,28 @@ final class DelimitedInput implements Closeable {
         }
     }
 
-    /** The error in the row, with its place; null if there is none. A row with an error has no fields. */
+    /**
+     * Returns the syntax error in the current row, with its location, or null if there is none. The fields of a row
+     * with an error must not be used.
+     */
     @Nullable
     String problem() {
         return problem;
     }
 
-    /** Number of the row's fields. */
+    /** Returns the number of fields in the current row. */
     int count() {
         return count;
     }
 
-    /** Adds empty fields at the end of the row. */
+    /** Appends empty fields to the current row until it has {@code width} fields. */
     void pad(int width) {
         while (count < width) {
             add(after, after, false);
         }
     }
 
-    /** Whether this field and all after it have only blanks and tabs. */
+    /** Returns whether all fields from the given index onwards contain only spaces and tabs. */
     boolean isBlankFrom(int field) {
         for (int i = field; i < count; i++) {
             for (int at = starts[i]; at < ends[i]; at++) {
@@ -127,7 +137,10 @@ final class DelimitedInput implements Closeable {
         return true;
     }
 
-    /** Contains the fields until the next row is read: field i is {@code [start(i), end(i))}. */
+    /**
+     * Returns the internal buffer, in which field i of the current row is the range {@code [start(i), end(i))}. The
+     * content is valid until the next row is read.
+     */
     byte[] array() {
         return buffer;
     }
@@ -140,7 +153,7 @@ final class DelimitedInput implements Closeable {
         return ends[field];
     }
 
-    /** The text of a field; null if it is not valid UTF-8. */
+    /** Returns a field of the current row as a string, or null if the field is not valid UTF-8. */
     @Nullable
     String text(int field) {
         return Utf8.isValid(buffer, starts[field], ends[field])
@@ -148,31 +161,31 @@ final class DelimitedInput implements Closeable {
                 : null;
     }
 
-    /** Number of the row's first line, from 1. */
+    /** Returns the 1-based number of the line on which the current row starts. */
     long line() {
         return line;
     }
 
-    /** Number of the row's last line. */
+    /** Returns the 1-based number of the line on which the current row ends. */
     long lastLine() {
-        return line + Math.max(0, breaks - 1);
+        return line + Math.max(0, lineBreaks - 1);
     }
 
-    /** How many bytes of the input end with this row. */
+    /** Returns the byte offset in the input just after the current row and its line terminator. */
     long offset() {
         return base + after;
     }
 
-    /** How many lines of the input end in these bytes. */
+    /** Returns the number of input lines that end at or before {@link #offset}. */
     long linesEnded() {
-        return line - 1 + breaks;
+        return line - 1 + lineBreaks;
     }
 
     /**
-     * Continues after a row.
+     * Skips forward to the start of a row.
      *
-     * @param offset bytes of the input to skip, counted from its beginning; not before the current row
-     * @param lines how many lines end in these bytes
+     * @param offset the row's byte offset from the start of the input, which must not lie before the current row
+     * @param lines the number of lines that end at or before that offset
      */
     void skipTo(long offset, long lines) throws IOException {
         while (base + end < offset && !ended) {
@@ -182,10 +195,10 @@ final class DelimitedInput implements Closeable {
             refill();
         }
         after = (int) Math.min(end, offset - base);
-        lineFeeds = after > 0 && buffer[after - 1] == '\n';
+        seenLineFeed = after > 0 && buffer[after - 1] == '\n';
         begin = after;
         line = lines + 1;
-        breaks = 0;
+        lineBreaks = 0;
     }
 
     @Override
@@ -193,7 +206,10 @@ final class DelimitedInput implements Closeable {
         in.close();
     }
 
-    /** Reads more of the row; false if the row is too long. */
+    /**
+     * Reads more input into the buffer, after compacting or growing the buffer if necessary. Returns false if the
+     * current row exceeds the maximum length.
+     */
     private boolean refill() throws IOException {
         if (begin > 0) {
             System.arraycopy(buffer, begin, buffer, 0, end - begin);
@@ -212,10 +228,13 @@ final class DelimitedInput implements Closeable {
         return true;
     }
 
-    /** Finds the fields and the end of the row that begins at {@link #begin}. */
+    /**
+     * Parses the row that starts at {@link #begin}, and records its field boundaries. Returns {@code ROW} if the row is
+     * complete, {@code MORE} if more input is needed, or {@code END} if no row is left.
+     */
     private int scan() {
         count = 0;
-        breaks = 0;
+        lineBreaks = 0;
         problem = null;
         if (begin < end && buffer[begin] == (byte) 0xef) {
             if (begin + 3 > end && !ended) {
@@ -232,7 +251,7 @@ final class DelimitedInput implements Closeable {
             if (dialect.spaced()) {
                 at = skipBlanks(at);
             }
-            int stop = quotes && at < end && buffer[at] == '"' ? quoted(at) : plain(at);
+            int stop = quotes && at < end && buffer[at] == '"' ? scanQuoted(at) : scanUnquoted(at);
             if (stop < 0) {
                 return MORE;
             }
@@ -251,7 +270,10 @@ final class DelimitedInput implements Closeable {
         return at;
     }
 
-    /** Ends the row at a line end of one or two characters. */
+    /**
+     * Consumes the line terminator (LF, CR or CR LF) at a buffer index, which completes the row. Returns {@code ROW},
+     * or {@code MORE} if more input is needed to decide.
+     */
     private int endRow(int stop) {
         after = stop;
         if (stop == end) {
@@ -265,20 +287,21 @@ final class DelimitedInput implements Closeable {
             alone = stop + 1 == end || buffer[stop + 1] != '\n';
             after += alone ? 0 : 1;
         }
-        if (alone && lineFeeds && problem == null && count > 1) {
-            return afterReturn(stop);
+        if (alone && seenLineFeed && problem == null && count > 1) {
+            return handleLoneReturn(stop);
         }
-        lineFeeds |= !alone;
-        breaks++;
+        seenLineFeed |= !alone;
+        lineBreaks++;
         after++;
         return ROW;
     }
 
     /**
-     * Decides whether a carriage return ends the row, or belongs to a cell that should be in quotes. In the second
-     * case, no complete row follows.
+     * Handles a lone CR in a file whose lines otherwise end with LF. The CR ends the row if the text after it may be a
+     * complete row. Otherwise it belongs to a cell that lacks its quotes, and the row gets an error. Returns
+     * {@code ROW}, or {@code MORE} if more input is needed.
      */
-    private int afterReturn(int at) {
+    private int handleLoneReturn(int at) {
         int fields = 1;
         boolean quoted = false;
         int stop = at + 1;
@@ -290,23 +313,26 @@ final class DelimitedInput implements Closeable {
         if (stop == end && !ended) {
             return MORE;
         }
-        breaks++;
+        lineBreaks++;
         after++;
         if (stop == at + 1 || quoted || fields >= count) {
             return ROW;
         }
-        problem = place(at)
+        problem = location(at)
                 + "found a carriage return without a complete row after it; a cell with a carriage return needs quotes";
         return endRow(stop);
     }
 
-    /** Whether this byte ends a line. If a line ends with two bytes, the second one does. */
+    /** Returns whether the byte at a buffer index ends a line. In a CR LF pair, only the LF does. */
     private boolean isLineEnd(int at) {
         return buffer[at] == '\n' || buffer[at] == '\r' && quotes && at + 1 < end && buffer[at + 1] != '\n';
     }
 
-    /** Adds the field without quotes that begins at an index. Returns its end, or -1 if more input is needed. */
-    private int plain(int start) {
+    /**
+     * Parses the unquoted field that starts at a buffer index, and adds it to the row. Returns the index at which the
+     * field ends, or -1 if more input is needed.
+     */
+    private int scanUnquoted(int start) {
         byte[] bytes = buffer;
         byte separator = delimiter;
         boolean returnEnds = quotes;
@@ -327,20 +353,23 @@ final class DelimitedInput implements Closeable {
         return at;
     }
 
-    /** As {@link #plain}, but for a field in quotes. */
-    private int quoted(int start) {
+    /**
+     * Parses the quoted field whose opening quote is at a buffer index, and adds it to the row. Returns the index of
+     * the following separator or line end, or -1 if more input is needed.
+     */
+    private int scanQuoted(int start) {
         byte[] bytes = buffer;
         boolean doubled = false;
         int at = start + 1;
         for (; ; at++) {
             if (at == end) {
-                return ended ? neverClosed(start) : -1;
+                return ended ? rejectUnclosedQuote(start) : -1;
             }
             if (bytes[at] == '\n' || bytes[at] == '\r') {
                 if (at + 1 == end && !ended) {
                     return -1;
                 }
-                breaks += isLineEnd(at) ? 1 : 0;
+                lineBreaks += isLineEnd(at) ? 1 : 0;
             } else if (bytes[at] == '"') {
                 if (at + 1 == end && !ended) {
                     return -1;
@@ -360,18 +389,18 @@ final class DelimitedInput implements Closeable {
         if (at == end) {
             return ended ? at : -1;
         }
-        return bytes[at] == delimiter || bytes[at] == '\n' || bytes[at] == '\r' ? at : afterQuote(at);
+        return bytes[at] == delimiter || bytes[at] == '\n' || bytes[at] == '\r' ? at : rejectTextAfterQuote(at);
     }
 
-    private int neverClosed(int quote) {
-        long last = line + breaks - (isLineEnd(end - 1) ? 1 : 0);
-        problem = place(quote)
+    private int rejectUnclosedQuote(int quote) {
+        long last = line + lineBreaks - (isLineEnd(end - 1) ? 1 : 0);
+        problem = location(quote)
                 + "the quoted field that begins here is not closed: expected \", found the end of the input"
                 + (last > line ? "; everything up to line " + last + " is left out" : "");
         return end;
     }
 
-    private int afterQuote(int at) {
+    private int rejectTextAfterQuote(int at) {
         int stop = at;
         while (stop < end && buffer[stop] != '\n' && buffer[stop] != '\r') {
             stop++;
@@ -384,20 +413,23 @@ final class DelimitedInput implements Closeable {
             character++;
         }
         String found = Text.shown(Arrays.copyOfRange(buffer, at, character));
-        problem = place(at) + "expected " + dialect.separatorName()
+        problem = location(at) + "expected " + dialect.separatorName()
                 + " or the end of the line after a closing quote, found '" + found + "'"
-                + (breaks > 0 ? "; lines " + line + " to " + (line + breaks) + " are left out" : "");
+                + (lineBreaks > 0 ? "; lines " + line + " to " + (line + lineBreaks) + " are left out" : "");
         return stop;
     }
 
-    /** Skips the row up to the end of the line in which the buffer ends. */
-    private int tooLong() throws IOException {
-        breaks = 0;
+    /**
+     * Records an error for a row that exceeds the maximum length, and discards the input up to the first line end
+     * beyond the buffered bytes.
+     */
+    private int skipTooLong() throws IOException {
+        lineBreaks = 0;
         for (int i = begin; i < end; i++) {
-            breaks += isLineEnd(i) ? 1 : 0;
+            lineBreaks += isLineEnd(i) ? 1 : 0;
         }
         problem = "the row that begins here is longer than " + Sizes.format(rowMax) + ": is a quote not closed?"
-                + (breaks > 0 ? " Lines " + line + " to " + (line + breaks) + " are left out" : "");
+                + (lineBreaks > 0 ? " Lines " + line + " to " + (line + lineBreaks) + " are left out" : "");
         for (; ; ) {
             base += end;
             begin = 0;
@@ -406,7 +438,7 @@ final class DelimitedInput implements Closeable {
             refill();
             for (int i = 0; i < end; i++) {
                 if (isLineEnd(i)) {
-                    breaks++;
+                    lineBreaks++;
                     after = i + 1;
                     return ROW;
                 }
@@ -417,8 +449,11 @@ final class DelimitedInput implements Closeable {
         }
     }
 
-    /** A place for a message: the column in characters, and the line if it is not the first of the row. */
-    private String place(int at) {
+    /**
+     * Formats the location of a buffer index as the prefix of an error message: the column in characters, preceded by
+     * the line number if that is not the row's first line.
+     */
+    private String location(int at) {
         int lineStart = at;
         while (lineStart > begin && !isLineEnd(lineStart - 1)) {
             lineStart--;
@@ -443,7 +478,10 @@ final class DelimitedInput implements Closeable {
         count++;
     }
 
-    /** Replaces quotes and escapes in place, because the result is never longer. */
+    /**
+     * Decodes doubled quotes or backslash escapes in the current row's fields. This works in place, because decoding
+     * never lengthens a field.
+     */
     private void unescape() {
         for (int i = 0; i < count && problem == null; i++) {
             if (escaped[i]) {
@@ -469,9 +507,9 @@ final class DelimitedInput implements Closeable {
         for (int i = from; i < to; i++) {
             byte b = buffer[i];
             if (b == '\\' && i + 1 < to) {
-                int meant = unescaped(buffer[i + 1]);
-                i += meant < 0 ? 0 : 1;
-                b = meant < 0 ? b : (byte) meant;
+                int decoded = unescaped(buffer[i + 1]);
+                i += decoded < 0 ? 0 : 1;
+                b = decoded < 0 ? b : (byte) decoded;
             }
             buffer[target++] = b;
         }

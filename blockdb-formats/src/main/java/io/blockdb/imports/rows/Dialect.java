@@ -6,34 +6,34 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * How the rows of a file are written.
+ * The syntax of a CSV or TSV file.
  *
- * @param separator the character between two fields; ASCII
- * @param escapes whether a backslash begins an escape; else a field may be in quotes, as in CSV
- * @param spaced whether to skip the blanks after each separator
+ * @param separator the ASCII character between two fields
+ * @param escapes true if fields use backslash escapes; false if they may be quoted, as in CSV
+ * @param spaced whether spaces at the start of a field are skipped
  */
 public record Dialect(byte separator, boolean escapes, boolean spaced) {
-    /** CSV as in RFC 4180. */
+    /** Standard CSV, as in RFC 4180. */
     static final Dialect CSV = quoted(',');
 
-    /** What {@code export --format tsv} writes. */
+    /** The dialect that {@code export --format tsv} writes: tabs and backslash escapes. */
     static final Dialect EXPORTED_TSV = new Dialect((byte) '\t', true, false);
 
-    /** The separators that are recognized without an option. */
+    /** The separators that an import detects automatically, if {@code --separator} is not given. */
     static final List<Character> SEPARATORS = List.of(',', ';', '\t', '|');
 
     private static final Map<String, Character> NAMES =
             Map.of("comma", ',', "semicolon", ';', "tab", '\t', "\\t", '\t', "pipe", '|', "space", ' ', "colon", ':');
 
-    /** CSV with another separator. */
+    /** Returns the dialect with CSV quoting and the given separator. */
     static Dialect quoted(char separator) {
         return new Dialect((byte) separator, false, false);
     }
 
     /**
-     * The separator that an option names: the character itself, or a word such as {@code tab}.
+     * Parses the value of {@code --separator}, which is either the character itself or a name such as {@code tab}.
      *
-     * @throws UsageException if it cannot separate fields
+     * @throws UsageException if the value is not a usable separator
      */
     static char separator(String given) {
         Character named = NAMES.get(given.toLowerCase(Locale.ROOT));
@@ -46,12 +46,14 @@ public record Dialect(byte separator, boolean escapes, boolean spaced) {
         return separator;
     }
 
-    /** The separator in words, with its article. */
+    /** Returns the name of this dialect's separator for messages, such as "a comma". */
     public String separatorName() {
         return name((char) separator);
     }
 
-    /** A separator in words, with its article. */
+    /**
+     * Returns the name of a separator for messages, such as "a comma", or the character in quotes if it has no name.
+     */
     static String name(char separator) {
         return switch (separator) {
             case ',' -> "a comma";

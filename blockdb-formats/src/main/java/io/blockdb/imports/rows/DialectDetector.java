@@ -11,26 +11,26 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the separator and the header of a CSV or TSV file from its beginning.
+ * Detects the separator and the header row of a CSV or TSV file from its first rows.
  *
- * <p>It does not guess. The header must have the columns that the user named. A file that can be read in two ways is
- * refused, and the message names the option that decides.
+ * <p>The detector does not guess. The header must contain the columns that the user's options refer to. An ambiguous
+ * file is rejected, with a message that names the option that resolves the ambiguity.
  */
 public final class DialectDetector {
-    /** How many rows are examined: more than the titles above a header have. */
+    /** The maximum number of rows examined. It exceeds the number of title rows that files have above their header. */
     private static final int ROWS_MAX = 100;
 
     private static final String EXPORT_HEADER = "type\ttable\tkey\tvalue\tencoding\texpires_at";
 
     /**
-     * What the user said about the table.
+     * The user's options that describe the file's layout.
      *
-     * @param separator null: one of {@link Dialect#SEPARATORS}
-     * @param usual the usual separator of the format
-     * @param escapes whether fields have escapes instead of quotes
-     * @param headerLine the line with the names of the columns; 0: find it
-     * @param columns the names of the columns; null: the file has a header
-     * @param pad whether rows may lack fields at their end
+     * @param separator the separator, or null to detect one of {@link Dialect#SEPARATORS}
+     * @param usual the default separator of the file's format, which is tried first
+     * @param escapes whether fields use backslash escapes instead of quotes
+     * @param headerLine the 1-based line number of the header, or 0 to detect it
+     * @param columns the column names, or null to take them from the file's header
+     * @param pad whether rows may omit trailing fields
      */
     record Shape(
             @Nullable Character separator,
@@ -41,38 +41,42 @@ public final class DialectDetector {
             boolean pad) {}
 
     /**
-     * The table.
+     * The detected layout of the file: its dialect, its header, and where its data rows start.
      *
-     * @param line the number of the header's line; 0: there is no header
-     * @param offset where the rows begin, in bytes
-     * @param lines how many lines end before the rows
-     * @param body the cells of the first rows
+     * @param line the 1-based line number of the header, or 0 if the user supplied the column names
+     * @param offset the byte offset at which the data rows start
+     * @param lines the number of lines before the data rows
+     * @param body the cells of the first data rows, as a sample
      */
     public record Table(Dialect dialect, Header header, long line, long offset, long lines, List<List<String>> body) {}
 
     record Row(List<String> cells, @Nullable String problem, long line, long offset, long lines) {
-        /** How many cells are not empty. */
+        /** Returns the number of cells that are not blank. */
         long filled() {
             return Cells.filled(cells);
         }
 
-        /** The row without empty cells beyond a width. */
+        /**
+         * Returns this row truncated to {@code width} cells if all further cells are blank, and otherwise unchanged.
+         */
         Row trimmed(int width) {
             boolean longer = cells.size() > width && Cells.filled(cells.subList(width, cells.size())) == 0;
             return longer ? new Row(cells.subList(0, width), problem, line, offset, lines) : this;
         }
 
-        /** Whether a cell is a number or a date. In a header, none is. */
+        /**
+         * Returns whether any cell is a number or a date in plain digits, which suggests that the row is not a header.
+         */
         boolean hasNumbers() {
             return cells.stream().anyMatch(Header::isNumber);
         }
 
-        /** Whether no cell is an amount, a date or a time in any notation. */
+        /** Returns whether no cell looks like an amount, a date or a time, in any notation. */
         boolean hasOnlyWords() {
             return cells.stream().noneMatch(Cells::isFigure);
         }
 
-        /** How many cells are usual names of columns. */
+        /** Returns the number of cells that are common column names, such as "id" or "date". */
         long usualNames() {
             return cells.stream().filter(HeaderCheck::isUsualName).count();
         }
@@ -80,30 +84,39 @@ public final class DialectDetector {
 
     private final byte[] head;
     private final Shape shape;
-    private final Predicate<Header> wanted;
+    private final Predicate<Header> hasWantedColumns;
 
-    /** Where the search begins, in bytes. */
+    /**
+     * The byte offset at which detection starts: after any {@code sep=} line, and after the lines above an explicitly
+     * given header line.
+     */
     private long offset;
 
     private long lines;
     private @Nullable Character separator;
 
     /**
-     * @param head the beginning of the file, up to the end of a line
-     * @param wanted whether a header has the columns that the user named
+     * Creates a detector for one file.
+     *
+     * @param head the start of the file, up to the end of a line
+     * @param hasWantedColumns tests whether a header contains the columns that the user's options refer to
      */
-    DialectDetector(byte[] head, Shape shape, Predicate<Header> wanted) {
+    DialectDetector(byte[] head, Shape shape, Predicate<Header> hasWantedColumns) {
         this.head = head;
         this.shape = shape;
-        this.wanted = wanted;
+        this.hasWantedColumns = hasWantedColumns;
         this.separator = shape.separator();
     }
 
-    /** @throws UsageException if there is no table, or if it can be read in two ways */
+    /**
+     * Detects the file's dialect and header.
+     *
+     * @throws UsageException if the file contains no table, or is ambiguous
+     */
     Table find() throws IOException {
         readSeparatorLine();
         if (line(offset).equals(EXPORT_HEADER) && (separator == null || separator == '\t')) {
-            return exported();
+            return exportedTable();
         }
         if (shape.headerLine() > 0) {
             skipToLine(shape.headerLine());
@@ -112,31 +125,36 @@ public final class DialectDetector {
         if (columns != null) {
             return withoutHeader(columns);
         }
-        if (wanted.test(Header.of(List.of(), false))) {
-            return checked(byShape());
+        if (hasWantedColumns.test(Header.of(List.of(), false))) {
+            return checkTitles(detectByShape());
         }
         for (Dialect dialect : dialects()) {
             Table found = find(dialect);
             if (found != null) {
-                return checked(found);
+                return checkTitles(found);
             }
         }
-        refuseDoubtful();
-        return likeliest();
+        rejectPossibleLaterHeader();
+        return fallbackTable();
     }
 
-    private Table checked(Table table) throws IOException {
+    private Table checkTitles(Table table) throws IOException {
         if (shape.headerLine() == 0) {
             TitleCheck.require(table, rows(table.dialect()));
         }
         return table;
     }
 
-    /** Refuses a file in which a later row has the named columns. That row may be the header, or data. */
-    private void refuseDoubtful() throws IOException {
+    /**
+     * Rejects the file if a row has the requested columns, although it did not qualify as the header. That row could be
+     * either the header or data, so the user must decide.
+     */
+    private void rejectPossibleLaterHeader() throws IOException {
         for (Dialect dialect : dialects()) {
             for (Row row : rows(dialect)) {
-                if (row.problem() == null && !row.hasNumbers() && wanted.test(Header.of(row.cells(), shape.pad()))) {
+                if (row.problem() == null
+                        && !row.hasNumbers()
+                        && hasWantedColumns.test(Header.of(row.cells(), shape.pad()))) {
                     throw new UsageException("the first row does not have the columns that you named, but line "
                             + row.line() + " does: if that is the header, add --header-line " + row.line());
                 }
@@ -144,8 +162,11 @@ public final class DialectDetector {
         }
     }
 
-    /** A table that {@code export} wrote. Refuses it if another program may have changed its cells. */
-    private Table exported() throws IOException {
+    /**
+     * Returns the layout of a TSV file that {@code export} wrote. Rejects the file if it has CR LF line ends and a cell
+     * that starts with a quote, because another program has then saved it and may have added the quotes.
+     */
+    private Table exportedTable() throws IOException {
         List<Row> rows = rows(Dialect.EXPORTED_TSV);
         boolean changed = head[(int) rows.get(0).offset() - 1] == '\n'
                 && head[(int) rows.get(0).offset() - 2] == '\r';
@@ -162,7 +183,10 @@ public final class DialectDetector {
         return table(Dialect.EXPORTED_TSV, rows.get(0), List.of());
     }
 
-    /** Reads the separator from Excel's first line {@code sep=;}, which is not a row. */
+    /**
+     * Skips a first line such as {@code sep=;}, which is Excel's way to declare the separator. That separator is used
+     * unless the user gave one.
+     */
     private void readSeparatorLine() {
         String first = line(0).replace("\"", "");
         if (first.length() == 5 && first.regionMatches(true, 0, "sep=", 0, 4)) {
@@ -171,7 +195,7 @@ public final class DialectDetector {
         }
     }
 
-    /** The text of the line that begins at an offset. */
+    /** Returns the text of the line that starts at a byte offset, without a byte-order mark or line terminator. */
     private String line(long begin) {
         int from = (int) begin;
         if (from == 0 && head.length >= 3 && head[0] == (byte) 0xef && head[1] == (byte) 0xbb) {
@@ -196,7 +220,7 @@ public final class DialectDetector {
         offset = at;
     }
 
-    /** The possible dialects of the file, the usual one first. */
+    /** Returns the candidate dialects, one for each possible separator, with the format's default separator first. */
     private List<Dialect> dialects() throws IOException {
         List<Character> separators = new ArrayList<>();
         if (separator != null) {
@@ -214,7 +238,7 @@ public final class DialectDetector {
         return dialects;
     }
 
-    /** Whether a blank follows each separator in the first row that has separators. */
+    /** Returns whether every separator is followed by a space, in the first row that has several cells. */
     private static boolean isSpaced(List<Row> rows) {
         for (Row row : rows) {
             List<String> cells = row.cells();
@@ -242,7 +266,10 @@ public final class DialectDetector {
         return rows;
     }
 
-    /** The table whose header has the named columns; null if there is none. */
+    /**
+     * Looks for a header that has the requested columns when parsed in the given dialect. Returns the resulting layout,
+     * or null if there is no such header.
+     */
     private @Nullable Table find(Dialect dialect) throws IOException {
         List<Row> rows = rows(dialect);
         int found = -1;
@@ -250,7 +277,7 @@ public final class DialectDetector {
             Row row = rows.get(i);
             int width = row.cells().size();
             boolean other = found < 0 || width != rows.get(found).cells().size();
-            if (other && canBeHeader(rows, i) && wanted.test(Header.of(row.cells(), shape.pad()))) {
+            if (other && canBeHeader(rows, i) && hasWantedColumns.test(Header.of(row.cells(), shape.pad()))) {
                 if (found >= 0 && !isBody(rows.subList(i + 1, rows.size()), width)) {
                     throw twoHeaders(rows.get(found), row);
                 }
@@ -264,8 +291,9 @@ public final class DialectDetector {
     }
 
     /**
-     * Whether a row may be the header. The first row always may. A later one may if it has no numbers, another row
-     * follows, and all rows before it have fewer cells, as titles do.
+     * Returns whether the row at an index could be the header. The first row always could, unless it is malformed. A
+     * later row could if it has no numbers, another row follows it, and all earlier rows fill fewer cells, as titles
+     * do.
      */
     private static boolean canBeHeader(List<Row> rows, int index) {
         Row row = rows.get(index);
@@ -278,13 +306,14 @@ public final class DialectDetector {
                 && rows.get(index + 1).cells().size() >= Math.min(2, row.cells().size());
     }
 
-    /** Whether there are rows, and all have this number of cells. */
+    /** Returns whether the list is not empty, and every row has exactly {@code width} cells. */
     private static boolean isBody(List<Row> rows, int width) {
         return !rows.isEmpty() && rows.stream().allMatch(row -> row.cells().size() == width);
     }
 
     /**
-     * The rows without the shorter ones at the end, which may be a footer, and without separators after their cells.
+     * Returns the rows that probably hold records. It drops the final rows with fewer than {@code width} cells, which
+     * may be a footer, and the blank cells beyond that width.
      */
     private static List<Row> records(List<Row> rows, int width) {
         int end = rows.size();
@@ -294,15 +323,22 @@ public final class DialectDetector {
         return rows.subList(0, end).stream().map(row -> row.trimmed(width)).toList();
     }
 
-    /** @param body the first rows after the header */
+    /**
+     * Builds the layout for a chosen dialect and header row.
+     *
+     * @param body the first data rows after the header
+     */
     private Table table(Dialect dialect, Row row, List<Row> body) {
         List<List<String>> cells = body.stream().map(Row::cells).toList();
         Header header = Header.of(row.cells(), shape.pad()).fitted(cells);
         return new Table(dialect, header, row.line(), row.offset(), row.lines(), cells);
     }
 
-    /** The table whose first row looks most like a header. The caller's message then names the missing columns. */
-    private Table likeliest() throws IOException {
+    /**
+     * Returns a fallback layout for a file in which no header was found: that of the dialect whose first multi-cell row
+     * has the most cells. The caller's error message can then say which columns are missing.
+     */
+    private Table fallbackTable() throws IOException {
         Table likeliest = null;
         for (Dialect dialect : dialects()) {
             List<Row> rows = rows(dialect);
@@ -332,15 +368,18 @@ public final class DialectDetector {
         return likeliest;
     }
 
-    /** The table if the user named no column: only one separator may divide all rows into equally many cells. */
-    private Table byShape() throws IOException {
+    /**
+     * Detects the layout from the shape of the rows alone, for when the user's options refer to no column. The file is
+     * rejected if several separators split all rows into equal numbers of cells.
+     */
+    private Table detectByShape() throws IOException {
         List<Table> fitting = new ArrayList<>();
         List<Table> possible = new ArrayList<>();
-        boolean plain = true;
+        boolean singleColumn = true;
         for (Dialect dialect : dialects()) {
             List<Row> rows = rows(dialect);
             if (rows.isEmpty()) {
-                return likeliest();
+                return fallbackTable();
             }
             Row first = rows.get(0);
             int width = first.cells().size();
@@ -351,26 +390,26 @@ public final class DialectDetector {
             } else if (width > 1 && fullest && isBody(records(body, width), width)) {
                 possible.add(table(dialect, first, body));
             }
-            plain &= isBody(rows, 1);
+            singleColumn &= isBody(rows, 1);
         }
         fitting = fitting.isEmpty() ? possible : fitting;
-        if (fitting.isEmpty() && !plain && shape.headerLine() == 0) {
+        if (fitting.isEmpty() && !singleColumn && shape.headerLine() == 0) {
             fitting = withBlankCells();
         }
         if (fitting.size() > 1) {
-            throw doubtful(fitting.get(0).dialect(), fitting.get(1).dialect());
+            throw ambiguousSeparator(fitting.get(0).dialect(), fitting.get(1).dialect());
         }
         if (!fitting.isEmpty()) {
             return fitting.get(0);
         }
         Dialect usual = dialects().get(0);
         List<Row> rows = rows(usual);
-        return plain ? table(usual, rows.get(0), rows.subList(1, rows.size())) : likeliest();
+        return singleColumn ? table(usual, rows.get(0), rows.subList(1, rows.size())) : fallbackTable();
     }
 
     /**
-     * The tables whose first row has as many cells as the others, but more blank ones. That row is a padded title, or a
-     * header with unnamed columns.
+     * Returns the candidate layouts for a file whose first row has as many cells as the other rows, but more blank
+     * ones. That row is either a title padded with separators, or a header with unnamed columns.
      */
     private List<Table> withBlankCells() throws IOException {
         List<Table> tables = new ArrayList<>();
@@ -378,7 +417,7 @@ public final class DialectDetector {
             List<Row> rows = rows(dialect);
             int width = rows.get(0).cells().size();
             if (width > 1 && isBody(records(rows, width), width)) {
-                int header = afterTitles(rows);
+                int header = headerIndexAfterTitles(rows);
                 tables.add(table(dialect, rows.get(header), rows.subList(header + 1, rows.size())));
             }
         }
@@ -390,11 +429,12 @@ public final class DialectDetector {
     }
 
     /**
-     * The index of the header. A title fills at most half as many cells as the fullest row, and a header fills more.
+     * Returns the index of the header among rows that may start with titles. The header is the first row that fills
+     * more than half as many cells as the fullest row.
      *
-     * @throws UsageException if another row may be the header too
+     * @throws UsageException if another row could also be the header
      */
-    private static int afterTitles(List<Row> rows) {
+    private static int headerIndexAfterTitles(List<Row> rows) {
         long fullest = rows.stream().mapToLong(Row::filled).max().orElseThrow();
         int index = 0;
         while (2 * rows.get(index).filled() <= fullest) {
@@ -417,7 +457,11 @@ public final class DialectDetector {
         return index;
     }
 
-    /** Whether a row with few cells may be the header, because nothing shows that the next one is. */
+    /**
+     * Returns whether a sparsely filled row could be a header with unnamed columns instead of a title. It could if it
+     * has several cells without numbers or dates, and either has more common column names than the next row, or the
+     * rows below have no numbers or dates either.
+     */
     private static boolean mayLeaveColumnsUnnamed(Row row, List<Row> below) {
         return row.filled() > 1
                 && row.hasOnlyWords()
@@ -430,12 +474,15 @@ public final class DialectDetector {
                 + " can both be the header: name the right one with --header-line");
     }
 
-    private static UsageException doubtful(Dialect one, Dialect other) {
+    private static UsageException ambiguousSeparator(Dialect one, Dialect other) {
         return new UsageException("the columns can be separated by " + one.separatorName() + " or by "
                 + other.separatorName() + ": name the right one with --separator");
     }
 
-    /** The table if the user gave all column names: only one separator may divide the rows into that many cells. */
+    /**
+     * Detects the dialect when the user has supplied all column names with {@code --columns}. The file is rejected if
+     * several separators split the rows into that number of cells.
+     */
     private Table withoutHeader(List<String> columns) throws IOException {
         if (shape.headerLine() > 0) {
             skipToLine(shape.headerLine() + 1);
@@ -467,7 +514,7 @@ public final class DialectDetector {
                     + (separator == null ? " (set the character between them with --separator)" : ""));
         }
         if (fitting.size() > 1 && columns.size() > 1) {
-            throw doubtful(fitting.get(0), fitting.get(1));
+            throw ambiguousSeparator(fitting.get(0), fitting.get(1));
         }
         Dialect dialect = fitting.isEmpty() ? dialects().get(0) : fitting.get(0);
         return table(dialect, new Row(columns, null, 0, offset, lines), rows(dialect));

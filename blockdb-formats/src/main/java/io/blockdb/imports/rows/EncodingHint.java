@@ -9,34 +9,38 @@ import java.util.Map;
 import java.util.StringJoiner;
 
 /**
- * Shows how a word that is not UTF-8 reads in the usual encodings. Nearly all bytes are valid in each of them, so only
- * somebody who knows the word can choose.
+ * Builds the hint for a file that is not valid UTF-8, by decoding the offending word in several common encodings.
+ * Nearly any bytes are valid in each of them, so only a user who recognises the word can choose.
  */
 final class EncodingHint {
-    private static final List<String> USUAL = List.of(
+    private static final List<String> COMMON_ENCODINGS = List.of(
             "windows-1252", "windows-1250", "windows-1251", "x-MacRoman", "IBM850", "Shift_JIS", "GB18030", "EUC-KR");
 
-    /** How far the word may reach to each side, in bytes. */
-    private static final int REACH = 12;
+    /** The maximum number of bytes, on each side of the invalid byte, that count as part of the displayed word. */
+    private static final int CONTEXT_BYTES = 12;
 
     private EncodingHint() {}
 
-    /** @param text its position is at the invalid byte */
+    /**
+     * Returns advice that shows how the word around an invalid byte reads in each common encoding.
+     *
+     * @param text the undecoded input, positioned at the invalid byte
+     */
     static String of(ByteBuffer text) {
         int from = text.position();
-        while (from > 0 && text.position() - from < REACH && Character.isLetter(text.get(from - 1))) {
+        while (from > 0 && text.position() - from < CONTEXT_BYTES && Character.isLetter(text.get(from - 1))) {
             from--;
         }
         int to = text.position();
-        while (to < text.limit() && to - text.position() < REACH && (text.get(to) < 0 || text.get(to) >= '@')) {
+        while (to < text.limit() && to - text.position() < CONTEXT_BYTES && (text.get(to) < 0 || text.get(to) >= '@')) {
             to++;
         }
         Map<String, String> encodings = new LinkedHashMap<>();
-        for (String name : USUAL) {
+        for (String name : COMMON_ENCODINGS) {
             if (Charset.isSupported(name)) {
                 ByteBuffer bytes = text.slice(from, to - from);
-                CharBuffer word = CharBuffer.allocate(2 * REACH);
-                boolean whole = to - text.position() < REACH;
+                CharBuffer word = CharBuffer.allocate(2 * CONTEXT_BYTES);
+                boolean whole = to - text.position() < CONTEXT_BYTES;
                 if (!Charset.forName(name)
                         .newDecoder()
                         .decode(bytes, word, whole)

@@ -9,9 +9,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads rows with a column for each field of an operation, as {@code export} and {@code scan} write them.
+ * Converts CSV or TSV rows in the format that {@code export} and {@code scan} write, which has a column for each field
+ * of an operation (key, value, table and so on).
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class ExportedRowMapping implements RowMapping {
     private final Header header;
@@ -21,7 +22,11 @@ final class ExportedRowMapping implements RowMapping {
     private byte[] tableUtf8 = new byte[0];
     private @Nullable TableName table;
 
-    /** @param defaultTable the table of rows that name no table */
+    /**
+     * Creates a mapping for the given header, which must have the columns of an export.
+     *
+     * @param defaultTable the table for rows that do not name one
+     */
     ExportedRowMapping(TableName defaultTable, InstantSource clock, Header header) {
         if (!fits(header)) {
             throw new UsageException("these are not the columns of an export (key, value, table, ...) but "
@@ -36,7 +41,10 @@ final class ExportedRowMapping implements RowMapping {
         }
     }
 
-    /** Whether the columns are those of an export. */
+    /**
+     * Returns whether the header is that of an export: it has the columns key and value, and no unknown or duplicate
+     * names.
+     */
     static boolean fits(Header header) {
         return header.names().contains("key")
                 && header.names().contains("value")
@@ -78,7 +86,10 @@ final class ExportedRowMapping implements RowMapping {
         return Arrays.copyOfRange(row.array(), row.start(column), row.end(column));
     }
 
-    /** Parses the name of the table only if it differs from that of the last row. */
+    /**
+     * Returns the table that a cell names. The previous row's result is reused if the bytes are equal, which avoids
+     * parsing the name for each row.
+     */
     private TableName table(DelimitedInput row, int column) {
         TableName last = table;
         if (last == null

@@ -14,10 +14,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the user says about an imported file. Messages name the parts as the command line does.
+ * The user's options for parsing an imported file. Null means that an option was not given. Error messages refer to the
+ * options by their command-line names.
  *
- * @param footerRows how many rows at the end are left out, or {@link #RECOGNIZED}
- * @param array the field of each JSON object that has the rows
+ * @param footerRows the number of trailing rows to skip, or {@link #RECOGNIZED}
+ * @param array the field of each top-level JSON object that contains the array of rows
  */
 public record FileOptions(
         @Nullable DataFormat inputFormat,
@@ -34,15 +35,18 @@ public record FileOptions(
         @Nullable String footerRows,
         @Nullable String sheet,
         @Nullable String array) {
-    /** Leaves out what looks like a total or a footer. */
+    /**
+     * The value of {@code footerRows} that skips the rows that are detected as totals or footers, instead of a fixed
+     * number.
+     */
     public static final String RECOGNIZED = "auto";
 
     DataFormat formatOf(String file) {
         DataFormat format = DataFormat.of(inputFormat, file);
         boolean table = separator != null || headerLine != null || columns != null || pad || escapes;
-        boolean footed = !footer().equals(Footer.UNKNOWN);
+        boolean hasFooterOption = !footer().equals(Footer.UNKNOWN);
         boolean typed = !types.names().isEmpty();
-        if (format != DataFormat.JSONL || !table && !footed && !typed) {
+        if (format != DataFormat.JSONL || !table && !hasFooterOption && !typed) {
             return format;
         }
         if (inputFormat != null || file.toLowerCase(Locale.ROOT).matches(".*\\.(json|jsonl|ndjson)(\\.gz)?")) {
@@ -66,7 +70,11 @@ public record FileOptions(
                 pad);
     }
 
-    /** The shape of a sheet's text. */
+    /**
+     * Returns the layout options for a workbook's sheet, which is parsed as TSV with escapes.
+     *
+     * @throws UsageException if an option was given that applies only to text files
+     */
     DialectDetector.Shape sheetShape() throws IOException {
         if (separator != null || encoding != null || escapes) {
             throw new UsageException("this is a workbook: leave out --separator, --encoding and --escapes");
@@ -75,7 +83,10 @@ public record FileOptions(
         return new DialectDetector.Shape('\t', '\t', true, given.headerLine(), given.columns(), pad);
     }
 
-    /** Parses the value of an option that is a row of CSV. */
+    /**
+     * Splits an option's value into items, by parsing it as one row of CSV. The option's name and the description of
+     * what is expected appear in the error message.
+     */
     public static List<String> items(String option, String expected, String given) throws IOException {
         byte[] row = given.getBytes(StandardCharsets.UTF_8);
         try (DelimitedInput names = new DelimitedInput(new ByteArrayInputStream(row), Dialect.CSV)) {
@@ -107,7 +118,11 @@ public record FileOptions(
         }
     }
 
-    /** @throws UsageException if the number of rows is not allowed */
+    /**
+     * Parses the value of {@code --skip-footer}.
+     *
+     * @throws UsageException if the value is neither {@link #RECOGNIZED} nor a permitted number of rows
+     */
     Footer footer() {
         if (footerRows == null) {
             return Footer.UNKNOWN;

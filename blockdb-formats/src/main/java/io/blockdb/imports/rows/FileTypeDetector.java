@@ -9,9 +9,12 @@ import java.nio.charset.UnsupportedCharsetException;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Recognizes from the first bytes of a file how its text is encoded, or that it is not text. */
+/**
+ * Detects a file's character encoding from its first bytes, and recognises file types that cannot be imported, such as
+ * PDF.
+ */
 final class FileTypeDetector {
-    /** How many bytes are examined. */
+    /** The number of bytes at the start of a file that detection examines. */
     static final int START = 64 << 10;
 
     private static final Charset UTF_32LE = Charset.forName("UTF-32LE");
@@ -22,9 +25,9 @@ final class FileTypeDetector {
     private FileTypeDetector() {}
 
     /**
-     * Refuses known kinds of files that cannot be imported.
+     * Rejects a file whose first bytes identify a type that cannot be imported.
      *
-     * @throws UsageException if the file is one of these kinds; the message says what to do
+     * @throws UsageException if the file has such a type; the message explains how to convert it
      */
     static void check(byte[] start) {
         String kind = kind(new String(start, StandardCharsets.ISO_8859_1));
@@ -44,13 +47,13 @@ final class FileTypeDetector {
             return "a PDF file: look for a CSV export where you got it";
         }
         if (start.matches("(?s)BZh[1-9]1AY&SY.*")) {
-            return packed("bzip2", "bunzip2");
+            return compressedAdvice("bzip2", "bunzip2");
         }
         if (start.startsWith("\u00fd7zXZ")) {
-            return packed("xz", "unxz");
+            return compressedAdvice("xz", "unxz");
         }
         if (start.startsWith("(\u00b5/\u00fd")) {
-            return packed("zstd", "unzstd");
+            return compressedAdvice("zstd", "unzstd");
         }
         if (start.startsWith("7z\u00bc\u00af") || start.startsWith("Rar!")) {
             return "an archive: unpack it, then import the files in it";
@@ -77,20 +80,20 @@ final class FileTypeDetector {
         return text.startsWith("<?xml") || text.startsWith("<!--") ? "an XML file" + SAVE_AS_CSV : null;
     }
 
-    private static String packed(String by, String command) {
+    private static String compressedAdvice(String by, String command) {
         return "packed by " + by + ": '" + command + " -c FILE | blockdb-cli import -' reads it";
     }
 
     /**
-     * The encoding of a text.
+     * Returns the character encoding of a file, given its first bytes.
      *
-     * @param given the encoding that the user named; null: it is recognized
-     * @throws UsageException if the encoding is unknown, or the text is clearly in another one
+     * @param given the encoding that the user specified, or null to detect it
+     * @throws UsageException if the specified encoding is unknown, or the file clearly has a different one
      */
     static Charset encoding(@Nullable String given, byte[] start) {
-        Charset marked = marked(start);
+        Charset marked = fromByteOrderMark(start);
         if (given == null) {
-            return marked != null ? marked : unmarked(start);
+            return marked != null ? marked : fromZeroBytes(start);
         }
         Charset charset;
         try {
@@ -100,7 +103,9 @@ final class FileTypeDetector {
                     + "': unknown encoding; examples are utf-8, windows-1252, iso-8859-15, utf-16le, x-MacRoman");
         }
         if (charset.equals(StandardCharsets.UTF_16)) {
-            return marked != null ? marked : unmarked(start).equals(StandardCharsets.UTF_8) ? charset : unmarked(start);
+            return marked != null
+                    ? marked
+                    : fromZeroBytes(start).equals(StandardCharsets.UTF_8) ? charset : fromZeroBytes(start);
         }
         if (marked != null && !marked.equals(charset) && !charset.name().equals("UTF-32")) {
             throw new UsageException(
@@ -117,7 +122,8 @@ final class FileTypeDetector {
     }
 
     /**
-     * Whether there are characters of several bytes, and all are valid. Text in a single-byte encoding almost never is.
+     * Returns whether the bytes are valid UTF-8 with at least one multi-byte character, which text in a single-byte
+     * encoding almost never is. The last character may be truncated.
      */
     private static boolean isUtf8(byte[] start) {
         int invalid = Utf8.invalidAt(start, 0, start.length);
@@ -125,7 +131,7 @@ final class FileTypeDetector {
         return valid && Utf8.characters(start, 0, start.length) < start.length;
     }
 
-    private static @Nullable Charset marked(byte[] start) {
+    private static @Nullable Charset fromByteOrderMark(byte[] start) {
         if (begins(start, 0xef, 0xbb, 0xbf)) {
             return StandardCharsets.UTF_8;
         }
@@ -151,9 +157,11 @@ final class FileTypeDetector {
     }
 
     /**
-     * Recognizes UTF-16 by zeros in every other byte, because one byte of each digit, separator and line end is zero.
+     * Detects the encoding of a file without a byte-order mark. It is UTF-16 if zeros are frequent in either the even
+     * or the odd bytes, because digits, separators and line ends each have one zero byte in UTF-16. Otherwise it is
+     * UTF-8.
      */
-    private static Charset unmarked(byte[] start) {
+    private static Charset fromZeroBytes(byte[] start) {
         int[] zeros = new int[2];
         int lineEnd = -1;
         for (int i = 0; i < start.length; i++) {

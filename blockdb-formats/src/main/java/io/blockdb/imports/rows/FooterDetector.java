@@ -9,22 +9,23 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * Tells totals and footers from records, by comparing a row with the first rows of its file.
+ * Distinguishes total and footer rows from records, by comparing each row with a sample of the file's first rows.
  *
- * <p>Most tables have an <i>anchor</i>: a column of dates, or else a first column of numbers. Records have such a value
- * there, and totals do not. So a purchase from a company named Total is a record.
+ * <p>Most files have an <i>anchor</i> column: a column of dates or, failing that, a first column of numbers. Records
+ * have such a value in the anchor column, whereas totals do not. A dated purchase from a company named Total therefore
+ * still counts as a record.
  *
- * <p>Threading: immutable.
+ * <p>Immutable.
  */
 final class FooterDetector {
-    /** What a row looks like. */
+    /** The classification of a row as a record, a total or a footer. */
     enum RowKind {
         RECORD,
-        /** Not a record, wherever it is. */
+        /** A row that is labelled as a total. It is not a record, wherever it appears in the file. */
         TOTAL,
-        /** It has the shape of a total, but no word confirms that. */
+        /** A row that holds the sum of the rows above it, but has no label to confirm that it is a total. */
         SUM,
-        /** Not a record, unless a record follows. */
+        /** A row that is a footer if it is at the end of the file, and a record if another record follows it. */
         FOOTER
     }
 
@@ -32,53 +33,64 @@ final class FooterDetector {
             + " gesamtbetrag zwischensumme saldo endsaldo anfangssaldo schlusssaldo kontostand solde totaux totale totaal"
             + " eindsaldo beginsaldo summa suma razem celkem yhteensä итого 合計 合计");
 
-    /** Words that go with those for a total, as in "closing balance as of". */
-    private static final Set<String> BESIDE = words("grand sub opening closing beginning starting ending final new"
-            + " previous brought carried forward amount debits credits as of at on neuer alter am vom per nouveau ancien"
-            + " initial inicial iniziale finale général au");
+    /** The words that may accompany a word for "total" in a label, as in "closing balance as of". */
+    private static final Set<String> LABEL_MODIFIERS =
+            words("grand sub opening closing beginning starting ending final new"
+                    + " previous brought carried forward amount debits credits as of at on neuer alter am vom per nouveau ancien"
+                    + " initial inicial iniziale finale général au");
 
     private static final Pattern WORD = Pattern.compile("\\p{L}+");
 
-    /** A longer row is a record. This bounds the memory for the rows that may be a footer. */
+    /**
+     * The length in bytes above which a row always counts as a record. This bounds the memory for the rows that are
+     * buffered as a possible footer.
+     */
     private static final int ROW_BYTES_MAX = 4096;
 
     private final int width;
     private final boolean pad;
-    private final boolean dates;
-    /** -1 if there is none. */
+    private final boolean anchorIsDate;
+    /**
+     * The index of the anchor column, in which records have a date or a number and totals do not; -1 if there is no
+     * such column.
+     */
     private final int anchor;
-    /** The fewest cells that a record fills. */
-    private final int usual;
+    /** The minimum number of non-blank cells among the sampled records. */
+    private final int minFilledCells;
 
-    private final int records;
+    private final int sampledRecords;
 
-    /** @param body the first rows after the header */
+    /**
+     * Creates a detector that derives the typical shape of a record from sample rows.
+     *
+     * @param body the first data rows after the header
+     */
     FooterDetector(Header header, List<List<String>> body) {
         this.width = header.named();
         this.pad = header.pad();
-        List<List<String>> plain = body.stream()
+        List<List<String>> sample = body.stream()
                 .filter(row -> (pad || row.size() >= width) && row.stream().noneMatch(FooterDetector::isLabel))
                 .toList();
         int dated = IntStream.range(0, width)
-                .filter(column -> isUsual(plain, column, DateCellConverter::isDate))
+                .filter(column -> isMostly(sample, column, DateCellConverter::isDate))
                 .findFirst()
                 .orElse(-1);
-        this.dates = dated >= 0;
-        this.anchor = dates ? dated : isUsual(plain, 0, Header::isNumber) ? 0 : -1;
-        this.usual = plain.stream()
+        this.anchorIsDate = dated >= 0;
+        this.anchor = anchorIsDate ? dated : isMostly(sample, 0, Header::isNumber) ? 0 : -1;
+        this.minFilledCells = sample.stream()
                 .filter(row -> anchor < 0 || isAnchor(cell(row, anchor)))
                 .mapToInt(Cells::filled)
                 .min()
                 .orElse(0);
-        this.records = plain.size();
+        this.sampledRecords = sample.size();
     }
 
     private static Set<String> words(String list) {
         return Set.of(list.split(" ", -1));
     }
 
-    /** Whether at least half of the rows have such a cell in a column. */
-    private static boolean isUsual(List<List<String>> rows, int column, Predicate<String> kind) {
+    /** Returns whether the cell in a column matches the predicate in at least half of the rows, and in at least one. */
+    private static boolean isMostly(List<List<String>> rows, int column, Predicate<String> kind) {
         long count = rows.stream().filter(row -> kind.test(cell(row, column))).count();
         return count > 0 && 2 * count >= rows.size();
     }
@@ -88,10 +100,14 @@ final class FooterDetector {
     }
 
     private boolean isAnchor(String cell) {
-        return dates ? DateCellConverter.isDate(cell) : Header.isNumber(cell);
+        return anchorIsDate ? DateCellConverter.isDate(cell) : Header.isNumber(cell);
     }
 
-    /** @param inFooter whether the row before did not look like a record */
+    /**
+     * Classifies the input's current row as a record, a total or a possible footer.
+     *
+     * @param inFooter whether the preceding row did not look like a record
+     */
     RowKind classify(DelimitedInput row, boolean inFooter) {
         if (row.problem() != null || row.end(row.count() - 1) - row.start(0) > ROW_BYTES_MAX || isPlainRecord(row)) {
             return RowKind.RECORD;
@@ -101,15 +117,15 @@ final class FooterDetector {
         boolean tooShort = cells.size() < width && !pad;
         int filled = Cells.filled(cells);
         if (anchor < 0) {
-            boolean sum = label && records > 1 && cells.stream().anyMatch(NumberCellConverter::isNumber);
+            boolean sum = label && sampledRecords > 1 && cells.stream().anyMatch(NumberCellConverter::isNumber);
             return footerIf(sum || tooShort && (label || inFooter || isSentence(cells)));
         }
-        String own = cell(cells, anchor);
-        if (isAnchor(own)) {
-            return footerIf(label && filled < usual || tooShort && inFooter);
+        String anchorCell = cell(cells, anchor);
+        if (isAnchor(anchorCell)) {
+            return footerIf(label && filled < minFilledCells || tooShort && inFooter);
         }
-        if (label || mentionsTotal(own)) {
-            return dates ? RowKind.TOTAL : RowKind.FOOTER;
+        if (label || mentionsTotal(anchorCell)) {
+            return anchorIsDate ? RowKind.TOTAL : RowKind.FOOTER;
         }
         if (tooShort) {
             return footerIf(anchor < cells.size() || inFooter || filled == 1);
@@ -118,16 +134,19 @@ final class FooterDetector {
                 .filter(cell -> !cell.isBlank() && !NumberCellConverter.isNumber(cell))
                 .count();
         boolean unnamedSum = texts == 0 && cells.get(0).isBlank();
-        boolean namedSum = texts == 1 && dates && !own.isBlank();
-        boolean remark = isSentence(cells) && (anchor == 0 || usual > 3);
-        return footerIf(filled < usual && (inFooter || unnamedSum || namedSum || remark));
+        boolean namedSum = texts == 1 && anchorIsDate && !anchorCell.isBlank();
+        boolean remark = isSentence(cells) && (anchor == 0 || minFilledCells > 3);
+        return footerIf(filled < minFilledCells && (inFooter || unnamedSum || namedSum || remark));
     }
 
     private static RowKind footerIf(boolean footer) {
         return footer ? RowKind.FOOTER : RowKind.RECORD;
     }
 
-    /** Recognizes nearly all records without decoding their cells. */
+    /**
+     * Returns true if the row is clearly a record. This fast path recognises nearly all records without decoding all
+     * their cells.
+     */
     private boolean isPlainRecord(DelimitedInput row) {
         int filled = 0;
         int first = 0;
@@ -137,7 +156,7 @@ final class FooterDetector {
                 first = i;
             }
         }
-        if (row.count() < width || filled < usual) {
+        if (row.count() < width || filled < minFilledCells) {
             return false;
         }
         if (anchor < 0) {
@@ -146,20 +165,23 @@ final class FooterDetector {
         return row.start(anchor) < row.end(anchor) && Character.isDigit(row.array()[row.start(anchor)]);
     }
 
-    /** Whether the row has only one cell, with several words. */
+    /** Returns whether the row has exactly one non-blank cell, and that cell has several words. */
     private static boolean isSentence(List<String> cells) {
         return Cells.filled(cells) == 1
                 && cells.stream().anyMatch(cell -> cell.strip().contains(" "));
     }
 
-    /** Whether a cell names a total, and has no other words. */
+    /**
+     * Returns whether a cell is the label of a total, such as "Closing balance": it has a word for "total", and no
+     * unrelated words.
+     */
     static boolean isLabel(String cell) {
         boolean total = false;
         for (Matcher words = WORD.matcher(cell); words.find(); ) {
             String word = words.group().toLowerCase(Locale.ROOT);
             if (TOTALS.contains(word)) {
                 total = true;
-            } else if (!BESIDE.contains(word)) {
+            } else if (!LABEL_MODIFIERS.contains(word)) {
                 return false;
             }
         }

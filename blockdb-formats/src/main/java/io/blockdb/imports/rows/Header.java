@@ -12,18 +12,21 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The names of a file's columns.
+ * The column names of a CSV or TSV file.
  *
- * @param names all different: a repeated name has a number appended
- * @param cells the names as the file has them, so some may be empty or the same
- * @param repeated the names that several columns have
- * @param named the number of columns up to the last one with a name
- * @param pad whether rows may lack fields at their end, or have further empty ones
- * @param widthMax the most fields of a row, if those without a column are empty
+ * @param names the unique column names; a repeated name has a suffix such as {@code _2}
+ * @param cells the names as written in the file, which may be empty or repeated
+ * @param repeated the names that occur more than once in the file
+ * @param named the number of columns up to and including the last one that has a name
+ * @param pad whether rows may omit trailing fields, or have extra empty ones
+ * @param widthMax the maximum number of fields in a row, provided that the fields beyond the header are empty
  */
 public record Header(
         List<String> names, List<String> cells, Set<String> repeated, int named, boolean pad, int widthMax) {
-    /** Makes a header of the cells in a file. Blanks around the names are removed. */
+    /**
+     * Creates a header from the cells of a header row. It strips the white space around names, and makes repeated names
+     * unique.
+     */
     static Header of(List<String> cells, boolean pad) {
         List<String> names = new ArrayList<>();
         Set<String> known = new HashSet<>();
@@ -50,11 +53,12 @@ public record Header(
     }
 
     /**
-     * Allows for separators at the end of the rows. An unquoted separator in a cell looks the same if the last column
-     * is empty, but it moves cells to other columns. So if that column can be empty, a row may have only as many fields
-     * as most rows have.
+     * Returns a copy of this header that tolerates trailing separators in data rows, as far as the sample rows show
+     * that to be safe. If the last column can be empty, an unquoted separator inside a cell looks like a trailing one,
+     * but shifts cells into the wrong columns. In that case a row may only have as many fields as most sample rows
+     * have.
      *
-     * @param body the first rows after the header
+     * @param body the first data rows after the header
      */
     Header fitted(List<List<String>> body) {
         int width = names.size();
@@ -73,7 +77,7 @@ public record Header(
         return new Header(all ? widened(longer.get(0)) : names, cells, repeated, named, pad, max);
     }
 
-    /** The names, followed by columns without a name. */
+    /** Returns the column names, extended with unnamed columns to the given width. */
     private List<String> widened(int width) {
         List<String> all = new ArrayList<>(names.subList(0, named));
         while (all.size() < width) {
@@ -82,13 +86,14 @@ public record Header(
         return of(all, pad).names;
     }
 
-    /** Whether there is a column with this name. */
+    /** Returns whether the name identifies a column, either exactly or ignoring case and surrounding white space. */
     boolean has(String name) {
         return find(name) >= 0;
     }
 
     /**
-     * The index of a column, or -1. Ignores letter case and blanks around the name, unless several columns then match.
+     * Returns the index of the named column, or -1. If there is no exact match, case and surrounding white space are
+     * ignored, provided that only one column then matches.
      */
     private int find(String name) {
         int exact = names.indexOf(name);
@@ -107,21 +112,21 @@ public record Header(
         return found;
     }
 
-    /** Joins letters and their accents to one character, because macOS separates them. */
+    /** Normalises a name to Unicode NFC, because macOS writes accented letters in decomposed form. */
     private static String composed(String name) {
         return Normalizer.normalize(name, Normalizer.Form.NFC);
     }
 
     /**
-     * The index of a column.
+     * Returns the index of the named column.
      *
-     * @param option the option that names the column, for the message
-     * @throws UsageException if there is no column with this name, or more than one
+     * @param option the option that refers to the column, for the error message
+     * @throws UsageException if no column has this name, or several do
      */
     int index(String option, String name) {
         int index = find(name);
         if (index < 0) {
-            throw new UsageException(option + ": there is no column '" + name + "'" + instead(name));
+            throw new UsageException(option + ": there is no column '" + name + "'" + missingColumnHint(name));
         }
         if (repeated.contains(names.get(index))) {
             throw new UsageException(option + ": two columns have the name '" + names.get(index)
@@ -130,7 +135,7 @@ public record Header(
         return index;
     }
 
-    private String instead(String name) {
+    private String missingColumnHint(String name) {
         String nearest = Spelling.nearest(name, names);
         if (nearest != null) {
             return " (did you mean '" + nearest + "'?)";
@@ -146,15 +151,19 @@ public record Header(
                 : found;
     }
 
-    /** Whether a cell is a number, a date or a time, and so probably not a name. */
+    /**
+     * Returns whether a cell is a number, a date or a time in plain digits and punctuation, and so probably not a
+     * column name.
+     */
     static boolean isNumber(String cell) {
         return cell.strip().matches("[-+]?[0-9]+(?:[.,:/-][0-9]+){0,20}");
     }
 
     /**
-     * Checks that a row has as many fields as the header.
+     * Checks that a row has an acceptable number of fields. If the row may omit trailing fields, the missing ones are
+     * added as empty.
      *
-     * @throws UsageException if it does not
+     * @throws UsageException if the row has too few or too many fields
      */
     void check(DelimitedInput row) {
         int found = row.count();

@@ -7,11 +7,11 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * Decides whether the first row is a header, if no option names one of its columns. A record that is taken for the
- * header would be lost, so the file must show that the row is one.
+ * Checks that a file's first row really is a header, when no option confirms that by naming one of its columns. A
+ * record mistaken for the header would be lost, so the file's content must provide evidence.
  */
 final class HeaderCheck {
-    /** Words that are frequent in the names of columns, and rare in records. */
+    /** Words that are common in column names, and rare in data. */
     private static final Set<String> NAMES = Set.of(
             "id",
             "key",
@@ -46,7 +46,12 @@ final class HeaderCheck {
 
     private HeaderCheck() {}
 
-    /** @throws UsageException if the header of the table may be a record */
+    /**
+     * Checks that the detected header differs from the data rows. It must have no number or date, and at least one name
+     * must be a common column name or stand above mostly numbers or dates.
+     *
+     * @throws UsageException if the header row could be a record
+     */
     static void require(DialectDetector.Table table) {
         List<String> names = table.header().cells().subList(0, table.header().named());
         boolean confirmed = false;
@@ -66,7 +71,7 @@ final class HeaderCheck {
         }
     }
 
-    /** The cells of a column that are not blank. */
+    /** Returns the non-blank cells of a column in the sampled data rows. */
     private static List<String> below(DialectDetector.Table table, int column) {
         return table.body().stream()
                 .filter(row -> column < row.size() && !row.get(column).isBlank())
@@ -74,7 +79,10 @@ final class HeaderCheck {
                 .toList();
     }
 
-    /** Such as {@code name}, {@code Full name} or {@code user_id}. */
+    /**
+     * Returns whether a cell looks like a common column name, such as {@code name}, {@code Full name} or
+     * {@code user_id}.
+     */
     static boolean isUsualName(String cell) {
         String[] words = cell.strip().toLowerCase(Locale.ROOT).split("[ _]", -1);
         return words.length <= 2 && Arrays.stream(words).anyMatch(NAMES::contains);

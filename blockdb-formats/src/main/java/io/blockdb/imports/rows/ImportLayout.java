@@ -7,13 +7,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How an imported file is read.
+ * Describes how an imported file is parsed, as determined from the options and the file's content.
  *
- * @param table null for JSON
- * @param typed the columns that are not text
- * @param titles the lines before the first row, without the header
- * @param sheet its name; null unless the file is a workbook
- * @param hidden a warning about what the sheet hides, or null
+ * @param table the dialect and header; null for JSON
+ * @param typed the columns that are converted to numbers or dates
+ * @param titles the skipped lines above the data rows, excluding the header
+ * @param sheet the name of the imported sheet; null unless the file is a workbook
+ * @param hidden a warning that the import includes hidden rows or columns of the sheet; null if it does not
  */
 public record ImportLayout(
         DataFormat format,
@@ -23,7 +23,7 @@ public record ImportLayout(
         List<SkippedLine> titles,
         @Nullable String sheet,
         @Nullable String hidden) {
-    /** The columns in their order, with their types; empty for JSON. */
+    /** Returns the name and type of each column, in file order. The map is empty for JSON. */
     public Map<String, ColumnType> columns() {
         Map<String, ColumnType> columns = new LinkedHashMap<>();
         if (table != null) {

@@ -29,20 +29,24 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out how a file must be read, and opens it so.
+ * Detects the format, encoding and layout of a file to import, and opens it as a sequence of operations. This class is
+ * the entry point of the package. One instance can open the same file several times.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class ImportedFile {
-    /** The line below the header in a table that is drawn with characters, as psql prints it. */
-    private static final Pattern DRAWN = Pattern.compile("[+|]?[ :-]*--[ :-]*[+|][ +|:-]*");
+    /**
+     * Matches the horizontal rule in a table that was formatted for display, such as the line that psql prints below
+     * the header.
+     */
+    private static final Pattern TABLE_RULE = Pattern.compile("[+|]?[ :-]*--[ :-]*[+|][ +|:-]*");
 
-    private static final int DRAWN_LINES = 10;
+    private static final int TABLE_RULE_SEARCH_LINES = 10;
 
     /**
-     * What reading a file may take.
+     * The resource limits for parsing a file, which are stricter in the server than on the command line.
      *
-     * @param row the length of the longest row of CSV or TSV
+     * @param row the maximum length of a CSV or TSV row, in bytes
      */
     public record Limits(int row, ObjectParser objects, Workbook.Limits workbook) {
         public static final Limits OF_COMMAND_LINE =
@@ -55,14 +59,23 @@ public final class ImportedFile {
     private @Nullable InputText text;
     private @Nullable ImportLayout layout;
 
-    /** Null unless the file is a workbook. It is read once, however often the file is opened. */
+    /**
+     * The cached content of the chosen sheet, so that a workbook is parsed only once however often it is opened. Null
+     * unless the file is a workbook.
+     */
     private @Nullable Sheet sheet;
 
     private List<String> sheets = List.of();
-    /** Checks the text before anything is written; null if only its encoding is checked. */
-    private @Nullable ContentCheck furtherCheck;
-    /** What was recognized in the file and decides how it is read. */
-    private final List<String> found = new ArrayList<>();
+    /**
+     * The format-specific check of the file's content that runs before anything is written; null if only the encoding
+     * is checked.
+     */
+    private @Nullable ContentCheck contentCheck;
+    /**
+     * The detected properties that affect how the file is parsed, such as its encoding and dialect. They are part of
+     * the identity of a resumable import; see {@link #meaning}.
+     */
+    private final List<String> detected = new ArrayList<>();
 
     public ImportedFile(FileOptions options, Limits limits) {
         this.limits = limits;
@@ -72,11 +85,12 @@ public final class ImportedFile {
     /**
      * Opens the file as a sequence of operations.
      *
-     * @param file the name that the user gave; {@code -} is standard input
-     * @param name the table of operations that name no table
-     * @throws UsageException if the file cannot be read, or can be read in two ways
+     * @param file the file name as the user gave it; {@code -} means standard input
+     * @param defaultTable the table for operations that do not name one
+     * @throws UsageException if the file cannot be parsed, or is ambiguous
      */
-    public OperationInput open(LineSource source, String file, TableName name, InstantSource clock) throws IOException {
+    public OperationInput open(LineSource source, String file, TableName defaultTable, InstantSource clock)
+            throws IOException {
         KeyTemplate key = options.template();
         boolean workbook = source.isZip();
         DataFormat format = workbook ? DataFormat.XLSX : options.formatOf(file);
@@ -87,8 +101,8 @@ public final class ImportedFile {
         if (key == null && !options.types().names().isEmpty()) {
             throw new UsageException("--type needs --key or --key-template");
         }
-        found.clear();
-        furtherCheck = null;
+        detected.clear();
+        contentCheck = null;
         try {
             InputText opened = InputText.open(workbook ? sheetOf(source) : source, options.encoding());
             if (!workbook && (format == DataFormat.XLSX || options.sheet() != null)) {
@@ -100,24 +114,25 @@ public final class ImportedFile {
             }
             text = opened;
             if (!opened.charset().equals(StandardCharsets.UTF_8)) {
-                found.add("encoding " + opened.charset());
+                detected.add("encoding " + opened.charset());
             }
             layout = new ImportLayout(
                     format, opened.charset(), null, List.of(), List.of(), sheet == null ? null : sheet.name(), null);
             OperationInput operations = format == DataFormat.JSONL
-                    ? objects(opened, key, name, clock)
-                    : rows(opened, shape, key, name, clock);
-            // A pipe cannot be read twice. The beginning of a table can be checked, but not that of a JSON text.
-            if (furtherCheck != null && !source.isFile() && (opened.whole() || format != DataFormat.JSONL)) {
-                furtherCheck.read(new ByteArrayInputStream(opened.head()));
+                    ? objects(opened, key, defaultTable, clock)
+                    : rows(opened, shape, key, defaultTable, clock);
+            // A pipe cannot be read twice, so check only its buffered start. That works for CSV and TSV, but a JSON
+            // document can be checked only if all of it is buffered.
+            if (contentCheck != null && !source.isFile() && (opened.whole() || format != DataFormat.JSONL)) {
+                contentCheck.read(new ByteArrayInputStream(opened.head()));
             }
             return operations;
         } catch (UsageException e) {
-            throw about(file, e);
+            throw withFileName(file, e);
         }
     }
 
-    /** The text of the chosen sheet. */
+    /** Returns the chosen sheet of a workbook as TSV. Only the first call parses the workbook. */
     private LineSource sheetOf(LineSource source) throws IOException {
         if (sheet == null) {
             try (Workbook workbook = Workbook.open(source.content(), limits.workbook())) {
@@ -125,25 +140,28 @@ public final class ImportedFile {
                 sheet = workbook.read(options.sheet());
             }
         }
-        found.add("sheet " + sheet.name());
+        detected.add("sheet " + sheet.name());
         return new LineSource("the sheet", sheet.text(), true, 0);
     }
 
-    /** The sheets of a workbook, also if it was refused because none was chosen; empty for other files. */
+    /**
+     * Returns the names of the workbook's visible sheets, even if opening failed because no sheet was chosen. The list
+     * is empty for other files.
+     */
     public List<String> sheets() {
         return sheets;
     }
 
-    private static UsageException about(String file, UsageException e) {
+    private static UsageException withFileName(String file, UsageException e) {
         return new UsageException((file.equals("-") ? "standard input" : file) + ": " + e.getMessage());
     }
 
     /**
-     * Reads the whole file once more, to check it before anything is written.
+     * Validates the whole file in a separate pass, before anything is written. {@link #open} must have been called.
      *
-     * @param again the same file, from its beginning
-     * @throws UsageException if the text does not fit the encoding, is not valid JSON, or has a cell that can
-     *     mean two things
+     * @param again a second stream of the same file, positioned at its start
+     * @throws UsageException if the file is invalid in its encoding, is a malformed JSON document, or has an ambiguous
+     *     cell
      */
     public void check(String file, InputStream again) throws IOException {
         if (text == null) {
@@ -152,15 +170,16 @@ public final class ImportedFile {
         try {
             text.check(
                     sheet == null ? LineSource.unpacked(file, again) : sheet.text(),
-                    furtherCheck == null ? content -> {} : furtherCheck);
+                    contentCheck == null ? content -> {} : contentCheck);
         } catch (UsageException e) {
-            throw about(file, e);
+            throw withFileName(file, e);
         }
     }
 
-    private OperationInput objects(InputText opened, @Nullable KeyTemplate key, TableName name, InstantSource clock)
+    private OperationInput objects(
+            InputText opened, @Nullable KeyTemplate key, TableName defaultTable, InstantSource clock)
             throws IOException {
-        refuseRows(opened);
+        rejectIfDelimited(opened);
         String array = options.array();
         String likely = EnvelopeInput.likelyArray(
                 new StringReader(new String(opened.head(), StandardCharsets.UTF_8).replace("\ufeff", "")));
@@ -168,8 +187,8 @@ public final class ImportedFile {
                 ? ""
                 : "; if the rows are in '" + likely + "', add --array " + likely;
         if (array != null) {
-            found.add("array " + array);
-            furtherCheck = content -> {
+            detected.add("array " + array);
+            contentCheck = content -> {
                 try {
                     new JsonDocument(Set.of(), "").check(new EnvelopeInput(content, array));
                 } catch (EnvelopeInput.MissingArrayException e) {
@@ -177,19 +196,19 @@ public final class ImportedFile {
                 }
             };
         } else if (isDocument(opened)) {
-            found.add("document");
-            furtherCheck = new JsonDocument(key == null ? Set.of("key") : fields(key), hint)::check;
+            detected.add("document");
+            contentCheck = new JsonDocument(key == null ? Set.of("key") : fields(key), hint)::check;
         }
         JsonOperations.Mapping mapping = key == null
-                ? new OperationParser(name, clock, limits.objects(), OperationParser.KEY_ADVICE)::parseAny
-                : new KeyedJsonMapping(limits.objects(), name, key, options.valueField());
+                ? new OperationParser(defaultTable, clock, limits.objects(), OperationParser.KEY_ADVICE)::parseAny
+                : new KeyedJsonMapping(limits.objects(), defaultTable, key, options.valueField());
         return new JsonOperations(
                 new JsonInput(array == null ? opened.content() : new EnvelopeInput(opened.content(), array)),
                 mapping,
                 array == null ? hint : "");
     }
 
-    /** The fields that the key and the value need. */
+    /** Returns the names of the fields or columns that the key template and {@code --value} refer to. */
     private Set<String> fields(KeyTemplate key) {
         Set<String> fields = new LinkedHashSet<>();
         key.parts().stream().filter(KeyTemplate.Part::isField).forEach(part -> fields.add(part.text()));
@@ -200,7 +219,8 @@ public final class ImportedFile {
     }
 
     /**
-     * Whether the file is one JSON text, such as an array or an object over several lines, and not an object per line.
+     * Returns whether the file is a single JSON document, such as an array or a multi-line object, as opposed to one
+     * object per line.
      */
     private static boolean isDocument(InputText opened) throws IOException {
         try (JsonInput head = new JsonInput(new ByteArrayInputStream(opened.head()))) {
@@ -214,8 +234,11 @@ public final class ImportedFile {
         return object.indexOf('{', 1) > 0 || object.indexOf('[', 1) > 0;
     }
 
-    /** Refuses CSV and TSV in a file whose name does not say so. Read as JSON, each line would be an error. */
-    private void refuseRows(InputText opened) {
+    /**
+     * Rejects a file that is about to be parsed as JSON, but looks like CSV or TSV. Otherwise every line would fail
+     * with its own error.
+     */
+    private void rejectIfDelimited(InputText opened) {
         String first = opened.firstLine();
         boolean json = new String(opened.head(), StandardCharsets.UTF_8)
                 .lines()
@@ -246,8 +269,8 @@ public final class ImportedFile {
         if (sheet == null
                 && new String(opened.head(), StandardCharsets.UTF_8)
                         .lines()
-                        .limit(DRAWN_LINES)
-                        .anyMatch(DRAWN.asMatchPredicate())) {
+                        .limit(TABLE_RULE_SEARCH_LINES)
+                        .anyMatch(TABLE_RULE.asMatchPredicate())) {
             throw new UsageException(
                     "this is a table formatted for display: export it with 'psql --csv' or 'mysql -B' instead");
         }
@@ -261,7 +284,7 @@ public final class ImportedFile {
                                 : wanted.stream().allMatch(header::has))
                 .find();
         if (table.line() != 1 || !table.dialect().equals(shape.usual() == ',' ? Dialect.CSV : Dialect.EXPORTED_TSV)) {
-            found.add("line " + table.line() + ", " + table.dialect());
+            detected.add("line " + table.line() + ", " + table.dialect());
         }
         Header header = table.header();
         KeyedRowMapping.CellKinds kinds = kinds(header);
@@ -269,7 +292,7 @@ public final class ImportedFile {
                 ? new ExportedRowMapping(name, clock, header)
                 : new KeyedRowMapping(
                         name, header, key, options.valueField(), options.types().columns(header), kinds);
-        // Somebody who writes --key 1 may mean the first column of a file without a header.
+        // The options name no column, or only numeric ones as in --key 1, so the file may have no header at all.
         if (table.line() > 0 && shape.headerLine() == 0 && wanted.stream().allMatch(Cells::isFigure)) {
             HeaderCheck.require(table);
         }
@@ -283,16 +306,19 @@ public final class ImportedFile {
                 opened.titles(table.lines(), table.line()),
                 layout().sheet(),
                 sheet == null ? null : sheet.hidden(table.line()));
-        refuseMixedCurrencies(table, typed);
+        rejectMixedCurrencies(table, typed);
         if (key != null && !typed.isEmpty()) {
             RowMapping checked = new KeyedRowMapping(name, header, key, options.valueField(), typed, kinds);
-            furtherCheck = content -> refuseUndecided(rows(content, table, checked, footerDetector));
+            contentCheck = content -> rejectAmbiguousCells(rows(content, table, checked, footerDetector));
         }
         return rows(opened.content(), table, mapping, footerDetector);
     }
 
-    /** A workbook may have the currency only in the format of a cell, which is not stored. */
-    private void refuseMixedCurrencies(DialectDetector.Table table, List<TypedColumn> typed) {
+    /**
+     * Rejects a sheet in which one column is formatted with different currencies, unless {@code --type} converts that
+     * column. Cell formats are not imported, so the amounts would lose their currencies.
+     */
+    private void rejectMixedCurrencies(DialectDetector.Table table, List<TypedColumn> typed) {
         List<String> names = table.header().names();
         for (int i = 0; sheet != null && i < names.size(); i++) {
             String mixed = sheet.mixedCurrencies(table.line(), i);
@@ -330,24 +356,27 @@ public final class ImportedFile {
         return new RowOperations(rows, table, mapping, footerDetector, options.footer());
     }
 
-    private static void refuseUndecided(OperationInput rows) throws IOException {
+    private static void rejectAmbiguousCells(OperationInput rows) throws IOException {
         while (rows.next()) {
             try {
                 rows.read();
             } catch (AmbiguousCellException e) {
                 throw new UsageException("line " + rows.line() + ": " + e.getMessage() + "; nothing was written");
             } catch (UsageException e) {
-                // Only this row fails. The import reports it.
+                // Only this row is invalid, which does not reject the file. The import will report the row.
             }
         }
     }
 
-    /** How the file that was opened last is read. */
+    /** Returns how the file is parsed, as determined by the last call to {@link #open}. */
     public ImportLayout layout() {
         return Objects.requireNonNull(layout);
     }
 
-    /** Everything that decides how cells are converted; empty if none is. */
+    /**
+     * Returns a string that describes all options that affect the conversion of cells, to compare with those of an
+     * earlier import. It is empty for a text file without converted columns.
+     */
     public String typeMeaning() {
         DialectDetector.Table table = layout().table();
         return options.types().meaning(layout().typed())
@@ -356,11 +385,14 @@ public final class ImportedFile {
                         : " texts " + options.types().texts(table.header()));
     }
 
-    /** Everything that decides how a line is split. An interrupted import continues only if all of this is the same. */
-    public List<String> meaning(TableName name) {
+    /**
+     * Returns the options and detected properties, except column types, that determine how lines become operations. An
+     * interrupted import is resumed only if all of them are unchanged.
+     */
+    public List<String> meaning(TableName defaultTable) {
         List<String> meaning = new ArrayList<>(Arrays.asList(
                 layout().format().toString(),
-                name.toString(),
+                defaultTable.toString(),
                 "key " + options.keyField(),
                 "template " + options.keyTemplate(),
                 "value " + options.valueField()));
@@ -370,22 +402,26 @@ public final class ImportedFile {
         if (options.columns() != null) {
             meaning.add("columns " + options.columns());
         }
-        meaning.addAll(found);
+        meaning.addAll(detected);
         return meaning;
     }
 
     /**
-     * Reads JSON objects with any fields. The key is made of some fields. The value is one field, or the whole object
-     * as it is written.
+     * Converts JSON objects with arbitrary fields to puts. The key is built from some of the fields. The value is
+     * either one field or the text of the whole object.
      *
-     * <p>Threading: one thread at a time.
+     * <p>Not thread-safe.
      */
     private static final class KeyedJsonMapping implements JsonOperations.Mapping {
         private final TableName table;
         private final KeyFields fields;
         private final @Nullable String valueField;
 
-        /** @param valueField the field that is the value; null: the whole object */
+        /**
+         * Creates a mapping that puts all objects into one table.
+         *
+         * @param valueField the field to store as the value; null to store the whole object
+         */
         KeyedJsonMapping(ObjectParser objects, TableName table, KeyTemplate key, @Nullable String valueField) {
             this.table = table;
             this.fields = new KeyFields(objects, key, valueField);

@@ -1,7 +1,10 @@
 package io.blockdb.imports.rows;
 
-/** What a line or row of the input describes: an operation, a table, or something else. */
+/** The parsed form of one input line or row: a put or delete, a table definition, or a line to skip. */
 public sealed interface InputLine permits OperationLine, TableLine, SkippedLine {
-    /** Number of the line, from 1. If the row has several lines, of the first one. */
+    /**
+     * Returns the 1-based line number in the input. For a row that spans several lines, this is the number of the
+     * first.
+     */
     long line();
 }

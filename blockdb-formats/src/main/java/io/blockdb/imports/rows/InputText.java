@@ -13,26 +13,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The text of an import as UTF-8, with a copy of its beginning.
+ * The input of an import converted to UTF-8, with a copy of its start for format detection.
  *
- * <p>A file is read twice: first {@link #check} finds a wrong encoding before anything is written. Of a pipe, only the
- * first megabyte is checked first. An invalid byte after that ends the import with an error. The lines before it are
- * valid, so they were read correctly.
+ * <p>A regular file is read twice, so that {@link #check} can detect a wrong encoding before anything is written. For a
+ * pipe, only the first megabyte is checked in advance. A later invalid byte ends the import with an error. The lines
+ * before that byte are valid in the encoding, so they count as correctly decoded.
  *
- * @param head the beginning of the text, up to the end of a line
- * @param whole whether {@code head} is the whole text
- * @param content the whole text
- * @param charset the encoding of the input
+ * @param head the start of the text, up to the end of a line
+ * @param whole whether {@code head} contains the entire text
+ * @param content the entire text, including the head
+ * @param charset the original encoding of the input
  */
 record InputText(byte[] head, boolean whole, InputStream content, Charset charset) {
     private static final int HEAD = 256 << 10;
     private static final int HEAD_OF_PIPE = 1 << 20;
 
     /**
-     * Opens the input and reads its beginning.
+     * Opens the input, determines its encoding, and reads and validates its start.
      *
-     * @param encoding the encoding that the user named; null: it is recognized
-     * @throws UsageException if the input is not text, or not in this encoding
+     * @param encoding the encoding that the user specified, or null to detect it
+     * @throws UsageException if the input is not text, or is invalid in that encoding
      */
     static InputText open(LineSource source, @Nullable String encoding) throws IOException {
         byte[] start = source.content().readNBytes(FileTypeDetector.START);
@@ -55,7 +55,10 @@ record InputText(byte[] head, boolean whole, InputStream content, Charset charse
         }
     }
 
-    /** The end of the last complete line. If there is only one long line, the end of a character. */
+    /**
+     * Returns the index just after the last line terminator. If there is none, it returns the index after the last
+     * ASCII byte, so that no character is split.
+     */
     private static int endOfLines(byte[] head) {
         int end = head.length;
         while (end > 0 && head[end - 1] != '\n' && head[end - 1] != '\r') {
@@ -71,11 +74,11 @@ record InputText(byte[] head, boolean whole, InputStream content, Charset charse
     }
 
     /**
-     * Reads the whole input once more to check it.
+     * Reads the whole input in a separate pass, and validates its encoding.
      *
-     * @param again the same input, unpacked
-     * @param content checks the text further; it may stop before the end
-     * @throws UsageException if the text does not fit its encoding, or fails the further check
+     * @param again a second stream of the same input, decompressed
+     * @param content an additional check of the UTF-8 text, which may stop before the end
+     * @throws UsageException if the input is invalid in its encoding, or fails the additional check
      */
     void check(InputStream again, ContentCheck content) throws IOException {
         TextInput text = new TextInput(again, charset);
@@ -91,7 +94,13 @@ record InputText(byte[] head, boolean whole, InputStream content, Charset charse
         return new UsageException(e.getMessage() + "; nothing was written");
     }
 
-    /** The lines that are not blank among the first ones, except the header. */
+    /**
+     * Returns the title lines above the table, as skipped lines. These are the non-blank lines before the header or, if
+     * there is no header, before the data rows.
+     *
+     * @param lines the number of lines before the data rows
+     * @param header the 1-based line number of the header, or 0 if there is none
+     */
     List<SkippedLine> titles(long lines, long header) {
         List<String> first = new String(head, StandardCharsets.UTF_8)
                 .replace("\ufeff", "")
@@ -108,7 +117,7 @@ record InputText(byte[] head, boolean whole, InputStream content, Charset charse
         return titles;
     }
 
-    /** The first line that is not blank, without blanks around it; empty if there is none. */
+    /** Returns the first non-blank line, stripped of surrounding white space, or an empty string if there is none. */
     String firstLine() {
         return new String(head, StandardCharsets.UTF_8)
                 .replace("\ufeff", "")

@@ -17,7 +17,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Checks a whole JSON text before anything in it is written to the database. */
+/** Validates a whole JSON document before any of its objects is imported. */
 final class JsonDocument {
     private static final int FIELDS_SHOWN = 5;
 
@@ -38,8 +38,10 @@ final class JsonDocument {
     private final String hint;
 
     /**
+     * Creates a validator for one document.
+     *
      * @param wanted the fields that every row must have
-     * @param hint ends the message about an object that lacks them
+     * @param hint advice to append to the error message if the document is a single object that lacks those fields
      */
     JsonDocument(Set<String> wanted, String hint) {
         this.hint = hint;
@@ -47,10 +49,10 @@ final class JsonDocument {
     }
 
     /**
-     * Reads the whole text.
+     * Parses the whole document.
      *
-     * @throws UsageException if it is not valid JSON, or is one object that lacks the wanted fields but may contain the
-     *     rows
+     * @throws UsageException if the document is not valid JSON, or is a single object that lacks the required fields
+     *     but has nested values that may contain the rows
      */
     void check(InputStream text) throws IOException {
         try (JsonParser parser = JSON.createParser(text)) {
@@ -60,7 +62,7 @@ final class JsonDocument {
             }
             boolean more = parser.nextToken() != null;
             while (parser.nextToken() != null) {
-                // Reads on only to check that it is valid.
+                // The remaining tokens are read only to validate the syntax.
             }
             if (object && !more) {
                 checkRows();

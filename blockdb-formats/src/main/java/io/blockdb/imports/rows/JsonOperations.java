@@ -5,11 +5,15 @@ import io.blockdb.imports.json.JsonInput;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 
-/** The JSON objects of a file. */
+/** Reads the JSON objects of a file as import operations. */
 final class JsonOperations implements OperationInput {
-    /** Converts JSON objects to operations and tables. */
+    /** Converts JSON objects to operations or table definitions. */
     interface Mapping {
-        /** @throws UsageException if the object is malformed or cannot be written */
+        /**
+         * Converts the text of one JSON object, which starts at the given line number.
+         *
+         * @throws UsageException if the object is malformed, or does not describe a valid write
+         */
         InputLine map(long number, String line) throws IOException;
     }
 
@@ -17,7 +21,11 @@ final class JsonOperations implements OperationInput {
     private final Mapping mapping;
     private String hint;
 
-    /** @param hint ends the message of each failure before the first good object */
+    /**
+     * Creates an input that converts each object with the given mapping.
+     *
+     * @param hint advice to append to error messages until the first object has been converted successfully
+     */
     JsonOperations(JsonInput objects, Mapping mapping, String hint) {
         this.hint = hint;
         this.objects = objects;

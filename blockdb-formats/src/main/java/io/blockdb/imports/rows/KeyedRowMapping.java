@@ -14,13 +14,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads rows with any columns. The key is made of some columns. The value is one column, or a JSON object
- * with all columns in their order. A typed column is converted wherever it is used, also in the key.
+ * Converts CSV or TSV rows with arbitrary columns to puts. The key is built from some of the columns. The value is
+ * either one column, or a JSON object with all columns in file order. A number or date column is converted wherever it
+ * is used, including in the key.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class KeyedRowMapping implements RowMapping {
-    /** What the file itself says about its cells. In CSV all are text. */
+    /**
+     * Provides the type that the file itself records for each cell. Only workbooks have such types; in CSV and TSV,
+     * every cell is text.
+     */
     interface CellKinds {
         CellKind of(long line, int column);
     }
@@ -31,21 +35,24 @@ final class KeyedRowMapping implements RowMapping {
     private static final int LINE = -2;
 
     /**
-     * The column of each part of the key; {@link #LINE} for the line number, {@link #FIXED} for the text in
-     * {@link #keyBytes}.
+     * For each segment of the key template, its column index, {@link #LINE} for the line number, or {@link #FIXED} for
+     * the literal text in {@link #keyBytes}.
      */
     private final int[] keyColumns;
 
     private final byte[][] keyBytes;
-    /** The column that is the value; -1: all columns. */
+    /** The index of the column to store as the value, or -1 to store all columns as a JSON object. */
     private final int valueColumn;
-    /** The JSON before the value of each column. */
+    /**
+     * For each column, the precomputed JSON that precedes its value: an opening brace or a comma, the quoted column
+     * name, and a colon.
+     */
     private final byte[][] jsonBefore;
 
     private final List<TypedColumn> typed;
-    /** For each column, its type; null for text. */
+    /** For each column, its conversion to a number or a date; null for a text column. */
     private final @Nullable TypedColumn[] types;
-    /** For each column, the converted cell of the current row; null for text. */
+    /** For each number or date column, the converted cell of the current row; null for a text column. */
     private final @Nullable String[] converted;
 
     private final CellKinds kinds;
@@ -53,8 +60,10 @@ final class KeyedRowMapping implements RowMapping {
     private final OutputLineBuffer text = new OutputLineBuffer();
 
     /**
-     * @param value the name of the column that is the value; null: all columns
-     * @throws UsageException if a column is missing
+     * Creates a mapping that puts all rows into one table.
+     *
+     * @param value the name of the column to store as the value; null to store all columns
+     * @throws UsageException if the header lacks a column that the key or the value refers to
      */
     KeyedRowMapping(
             TableName table,
@@ -91,7 +100,7 @@ final class KeyedRowMapping implements RowMapping {
     public InputLine map(DelimitedInput row) {
         header.check(row);
         for (TypedColumn column : typed) {
-            // The decimal mark is that of texts. A number of a workbook has none.
+            // A workbook's numeric cell is already a JSON number. The decimal mark option applies only to text cells.
             CellKind kind = kind(row, column.index());
             boolean exact =
                     column.type() == ColumnType.NUMBER && (kind == CellKind.NUMBER || kind == CellKind.NUMBER_AS_TEXT);
@@ -102,7 +111,12 @@ final class KeyedRowMapping implements RowMapping {
         return new OperationLine(row.line(), false, table, key, value, 0);
     }
 
-    /** @throws UsageException if the cell has no value that could be stored */
+    /**
+     * Returns the type that the file records for a cell of the current row.
+     *
+     * @throws UsageException if the cell is a spreadsheet error or an uncalculated formula, and so has no value to
+     *     store
+     */
     private CellKind kind(DelimitedInput row, int column) {
         CellKind kind = kinds.of(row.line(), column);
         if (kind == CellKind.ERROR || kind == CellKind.UNCALCULATED) {
@@ -151,7 +165,7 @@ final class KeyedRowMapping implements RowMapping {
         text.clear();
         for (int i = 0; i < jsonBefore.length; i++) {
             if (i >= header.named() && row.start(i) == row.end(i)) {
-                continue; // a column without a name and without a value
+                continue; // omit a column that has neither a name nor a value
             }
             text.append(jsonBefore[i]);
             TypedColumn type = types[i];
@@ -180,7 +194,7 @@ final class KeyedRowMapping implements RowMapping {
         }
     }
 
-    /** The error for a field that is not valid UTF-8. */
+    /** Returns the exception for a field that contains a byte that is not valid UTF-8. */
     static UsageException notUtf8(String field, byte found) {
         return new UsageException(
                 "field '%s': expected UTF-8, found the invalid byte 0x%02x".formatted(field, found & 0xff));

@@ -11,13 +11,13 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads lines, in memory bounded by the longest line allowed. Skips a byte-order mark before the first line. A carriage
- * return at the end of a line stays part of its text.
+ * Splits a UTF-8 stream into lines at each LF, in memory bounded by the maximum line length. It skips a byte-order mark
+ * before the first line. A CR before the LF remains part of the line's text.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class LineInput implements Closeable {
-    /** The most bytes of a line. */
+    /** The maximum length of a line, in bytes. */
     public static final int LINE_MAX = JsonInput.LINE_MAX;
 
     private static final int READ_SIZE = 64 << 10;
@@ -35,7 +35,7 @@ public final class LineInput implements Closeable {
         this.in = in;
     }
 
-    /** Reads the next line; false at the end of the input. */
+    /** Advances to the next line. Returns false at the end of the input. */
     public boolean next() throws IOException {
         length = 0;
         tooLong = false;
@@ -59,15 +59,15 @@ public final class LineInput implements Closeable {
         return true;
     }
 
-    /** Number of the line, from 1. */
+    /** Returns the 1-based number of the current line. */
     public long number() {
         return number;
     }
 
     /**
-     * The line's text.
+     * Returns the text of the current line.
      *
-     * @throws UsageException if it is too long, or not valid UTF-8
+     * @throws UsageException if the line is too long, or not valid UTF-8
      */
     public String text() {
         if (tooLong) {
@@ -81,7 +81,10 @@ public final class LineInput implements Closeable {
         return text;
     }
 
-    /** Where the text begins: after a byte-order mark. */
+    /**
+     * Returns the index at which the current line's text starts: 3 if the first line has a byte-order mark, and
+     * otherwise 0.
+     */
     private int begin() {
         return number == 1
                         && length >= 3
@@ -106,7 +109,10 @@ public final class LineInput implements Closeable {
         return end > 0;
     }
 
-    /** Adds {@code chunk[position, stop)} to the line, unless the line is too long. */
+    /**
+     * Appends {@code chunk[position, stop)} to the current line. If the line would exceed the maximum length, it is
+     * marked as too long and its content is discarded.
+     */
     private void append(int stop) {
         int count = stop - position;
         if (tooLong || length + count > LINE_MAX) {

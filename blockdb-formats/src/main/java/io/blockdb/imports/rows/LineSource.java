@@ -10,7 +10,7 @@ import java.util.Arrays;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
 
-/** The content of a file or of standard input, unpacked if it is compressed by gzip. */
+/** The content of a file or of standard input, transparently decompressed if it is in gzip format. */
 public final class LineSource implements Closeable {
     private static final byte[] ZIP = {'P', 'K', 3, 4};
 
@@ -20,8 +20,11 @@ public final class LineSource implements Closeable {
     private final long size;
 
     /**
-     * @param file whether the input can be read again
-     * @param size in bytes; 0 if it is not known
+     * Wraps an input stream.
+     *
+     * @param name the name of the input, for error messages
+     * @param file whether the input is a regular file, which can be read again
+     * @param size the size of the file in bytes, or 0 if unknown
      */
     public LineSource(String name, InputStream source, boolean file, long size) throws IOException {
         this.counting = new CountingStream(source);
@@ -31,9 +34,10 @@ public final class LineSource implements Closeable {
     }
 
     /**
-     * Unpacks an input that is compressed by gzip, and leaves others as they are.
+     * Returns a stream that decompresses the input if it starts with the gzip magic number, and otherwise passes it
+     * through.
      *
-     * @param name of the file; if it ends in {@code .gz}, the input must be compressed
+     * @param name the file name; if it ends in {@code .gz}, the input must be compressed
      */
     static InputStream unpacked(String name, InputStream in) throws IOException {
         PushbackInputStream source = new PushbackInputStream(in, 2);
@@ -43,34 +47,39 @@ public final class LineSource implements Closeable {
         return compressed || name.endsWith(".gz") ? new DecompressingStream(name, source) : source;
     }
 
-    /** The content as lines. Use either this or {@link #content}. */
+    /**
+     * Returns a reader for the content's lines. It consumes the same stream as {@link #content}, so use only one of the
+     * two.
+     */
     public LineInput lines() {
         return new LineInput(content);
     }
 
-    /** Whether this is a regular file, which can be read again. */
+    /** Returns whether the input is a regular file, which can be read again. */
     boolean isFile() {
         return file;
     }
 
-    /** Whether the content is a zip archive, as a workbook is. Called before anything is read. */
+    /**
+     * Returns whether the content is a zip archive, such as an Excel workbook. Must be called before anything is read.
+     */
     boolean isZip() throws IOException {
         byte[] magic = content.readNBytes(ZIP.length);
         content.unread(magic);
         return Arrays.equals(magic, ZIP);
     }
 
-    /** The content as bytes. */
+    /** Returns the decompressed content as a byte stream. */
     InputStream content() {
         return content;
     }
 
-    /** Bytes read so far, before they are unpacked. */
+    /** Returns the number of bytes read from the underlying input so far, before decompression. */
     public long bytesRead() {
         return counting.count;
     }
 
-    /** The size of the file in bytes; 0 if unknown. */
+    /** Returns the size of the file in bytes, or 0 if unknown. */
     public long size() {
         return size;
     }
@@ -80,26 +89,26 @@ public final class LineSource implements Closeable {
         content.close();
     }
 
-    /** Unpacks gzip. Its errors name the file. */
+    /** A gzip decompressor whose error messages include the file name. */
     private static final class DecompressingStream extends FilterInputStream {
         private final String name;
 
-        DecompressingStream(String name, InputStream packed) throws IOException {
-            super(unpack(name, packed));
+        DecompressingStream(String name, InputStream compressed) throws IOException {
+            super(openGzip(name, compressed));
             this.name = name;
         }
 
-        private static InputStream unpack(String name, InputStream packed) throws IOException {
+        private static InputStream openGzip(String name, InputStream compressed) throws IOException {
             try {
-                return new GZIPInputStream(packed, 64 << 10);
+                return new GZIPInputStream(compressed, 64 << 10);
             } catch (EOFException e) {
-                throw damaged(name, e);
+                throw corrupt(name, e);
             } catch (ZipException e) {
                 throw new IOException(name + " is not compressed by gzip, although its name ends in .gz", e);
             }
         }
 
-        private static IOException damaged(String name, IOException e) {
+        private static IOException corrupt(String name, IOException e) {
             String what = e instanceof EOFException
                     ? "the compressed file is truncated"
                     : "the compressed file is corrupt: " + e.getMessage();
@@ -111,7 +120,7 @@ public final class LineSource implements Closeable {
             try {
                 return super.read();
             } catch (EOFException | ZipException e) {
-                throw damaged(name, e);
+                throw corrupt(name, e);
             }
         }
 
@@ -120,7 +129,7 @@ public final class LineSource implements Closeable {
             try {
                 return super.read(bytes, offset, length);
             } catch (EOFException | ZipException e) {
-                throw damaged(name, e);
+                throw corrupt(name, e);
             }
         }
 
@@ -129,7 +138,7 @@ public final class LineSource implements Closeable {
             try {
                 return super.skip(length);
             } catch (EOFException | ZipException e) {
-                throw damaged(name, e);
+                throw corrupt(name, e);
             }
         }
     }

@@ -7,12 +7,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts the amounts of one column to JSON numbers. It only moves characters, so every digit is kept.
+ * Converts the amounts in one column, such as "(1,234.50 EUR)", to JSON numbers. It only rearranges characters and does
+ * no arithmetic, so no precision is lost.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class NumberCellConverter {
-    /** The character before the fraction. */
+    /** The decimal mark, which separates the integer part from the fraction. */
     enum Mark {
         POINT('.', ',', "1,234.50"),
         COMMA(',', '.', "1.234,50");
@@ -20,7 +21,10 @@ final class NumberCellConverter {
         private final Pattern digits;
         private final String example;
 
-        /** Groups have three digits. In India, all but the last one have two. An exponent excludes groups. */
+        /**
+         * Builds the pattern for numbers with this decimal mark. Digits may be grouped in threes, or in the Indian
+         * style, where all groups but the last have two digits. A number with an exponent must not be grouped.
+         */
         Mark(char mark, char thousands, String example) {
             String grouped = "[1-9]\\d{0,2}(?<gap>[" + thousands + " '\u2019])"
                     + "(?:(?:\\d{3}\\k<gap>)*|(?<!\\d{3}.)(?:\\d{2}\\k<gap>)+)\\d{3}";
@@ -29,7 +33,7 @@ final class NumberCellConverter {
             this.example = example;
         }
 
-        /** The digits as a JSON number; null if they are not written with this mark. */
+        /** Converts an unsigned number to JSON syntax. Returns null if it is not valid with this decimal mark. */
         private @Nullable String read(String written) {
             Matcher parts = digits.matcher(written);
             if (!parts.matches()) {
@@ -52,53 +56,65 @@ final class NumberCellConverter {
 
     private static final int LENGTH_MAX = 200;
 
-    /** From the first digit, or a decimal mark before it, to the last digit. The point of "Fr.5" is no decimal mark. */
+    /**
+     * Matches the numeric part of a cell: from the first digit, or a decimal mark just before it, to the last digit. A
+     * point after a letter, as in "Fr.5", is not a decimal mark.
+     */
     private static final Pattern DIGITS = Pattern.compile("(?:(?<!\\p{L})[.,])?\\d(?:.*\\d)?");
 
-    /** What may surround the digits, without blanks. In the pattern, # stands for the digits and c for the currency. */
+    /**
+     * Matches the notations of a negative amount, after spaces are removed, the digits are replaced by # and the
+     * currency by c.
+     */
     private static final Pattern NEGATIVE = Pattern.compile("-c?#c?|c-#|c?#-c?|#c-|\\(c?#c?\\)|c\\(#\\)|\\(#\\)c");
 
     private static final Pattern POSITIVE = Pattern.compile("\\+?c?#c?|c\\+#|c?#\\+c?|#c\\+");
     private static final Pattern CURRENCY = Pattern.compile("[\\p{L}\\p{Sc}]+\\.?");
     private static final Pattern SYMBOL =
             Pattern.compile("[A-Z]{0,3}\\p{Sc}|[Kk]r\\.?|Fr\\.?|Rs\\.?|zł|Kč|Ft|lei|R|円|元");
-    private static final Pattern SIDE = Pattern.compile(".*\\d ?(?i:CR|DR|DB|[CDSH])\\.?");
+    private static final Pattern DEBIT_CREDIT_SUFFIX = Pattern.compile(".*\\d ?(?i:CR|DR|DB|[CDSH])\\.?");
     private static final Pattern ZERO = Pattern.compile("[0.]+(?:[eE].*)?");
 
-    /** A cell in its parts. The currency is empty if there is none. */
+    /** A cell split into its sign, digits and currency. The currency is empty if the cell has none. */
     private record Amount(boolean negative, String digits, String currency) {}
 
     private final @Nullable Mark mark;
     private String currency = "";
 
-    /** @param mark null if the user named none: then it is the point, wherever a comma would give no other number */
+    /**
+     * Creates a converter for one column.
+     *
+     * @param mark the decimal mark that the user specified. If null, a point is assumed, and a cell is rejected as
+     *     ambiguous if a decimal comma would give a different result
+     */
     NumberCellConverter(@Nullable Mark mark) {
         this.mark = mark;
     }
 
-    /** Whether a cell is a number with either mark. */
+    /** Returns whether a cell is a valid amount with either a decimal point or a decimal comma. */
     static boolean isNumber(String cell) {
         Amount amount = split(Cells.plain(cell));
         return amount != null && (Mark.POINT.read(amount.digits) != null || Mark.COMMA.read(amount.digits) != null);
     }
 
     /**
-     * Returns the JSON number.
+     * Converts a cell to a JSON number.
      *
-     * @param cell {@link Cells#plain}, and not empty
+     * @param cell not empty, and normalised by {@link Cells#plain}
      * @throws UsageException if the cell is not a number
-     * @throws AmbiguousCellException if the decimal mark is in doubt, or if an earlier cell had another currency
+     * @throws AmbiguousCellException if the decimal mark is ambiguous, or an earlier cell had a different currency
      */
     String convert(String cell) {
         Amount amount = split(cell);
         Mark used = mark == null ? Mark.POINT : mark;
         String number = amount == null ? null : used.read(amount.digits);
         if (amount != null && mark == null) {
-            refuseComma(cell, number, Mark.COMMA.read(amount.digits));
+            rejectIfCommaPossible(cell, number, Mark.COMMA.read(amount.digits));
         }
         if (amount == null || number == null) {
             throw new UsageException("expected a number such as " + used.example + ", found " + Cells.shown(cell)
-                    + (cell.length() <= LENGTH_MAX && SIDE.matcher(cell).matches()
+                    + (cell.length() <= LENGTH_MAX
+                                    && DEBIT_CREDIT_SUFFIX.matcher(cell).matches()
                             ? "; letters for debit and credit are not read as a sign, so leave out --type for this column"
                             : ""));
         }
@@ -106,7 +122,7 @@ final class NumberCellConverter {
         return amount.negative && !ZERO.matcher(number).matches() ? "-" + number : number;
     }
 
-    private static void refuseComma(String cell, @Nullable String withPoint, @Nullable String withComma) {
+    private static void rejectIfCommaPossible(String cell, @Nullable String withPoint, @Nullable String withComma) {
         if (withComma == null || withComma.equals(withPoint)) {
             return;
         }
@@ -117,7 +133,10 @@ final class NumberCellConverter {
                                 + " with --decimal-comma: add one of these options"));
     }
 
-    /** The number does not keep its currency, so amounts in two currencies could not be told apart. */
+    /**
+     * Checks that all amounts in the column have the same currency, if any. The stored number omits the currency, so
+     * different currencies would become indistinguishable.
+     */
     private void checkCurrency(String cell, String found) {
         if (currency.isEmpty()) {
             currency = found;
@@ -127,7 +146,10 @@ final class NumberCellConverter {
         }
     }
 
-    /** Null if there are no digits, or if anything but one sign and one currency surrounds them. */
+    /**
+     * Splits a cell into sign, digits and currency. Returns null if the cell has no digits, or if anything other than
+     * one sign and one currency surrounds them.
+     */
     private static @Nullable Amount split(String cell) {
         if (cell.length() > LENGTH_MAX || cell.indexOf('#') >= 0) {
             return null;

@@ -18,21 +18,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the fields of a JSON object or a CSV row, and makes an operation or a table of them.
+ * Collects the fields of one JSON object or CSV row in export format, and builds an operation or a table definition
+ * from them. An instance is reused for each line.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class OperationFields {
     /**
-     * The fields in which {@code scan} and {@code get} write the place of an entry. They are ignored, so that the
-     * output can be imported.
+     * The fields in which {@code scan} and {@code get} print an entry's location in the ledger. An import ignores them,
+     * so that the output of those commands can be imported.
      */
-    private static final Set<String> PLACES = Set.of("sequence_number", "height", "block_hash", "timestamp");
+    private static final Set<String> LOCATION_FIELDS = Set.of("sequence_number", "height", "block_hash", "timestamp");
 
-    /** The latest expiry that an entry can have, in microseconds. */
+    /** The latest expiry time that an entry can have, in microseconds since the epoch. */
     private static final long EXPIRES_AT_MAX = (1L << 53) - 1;
 
-    /** A field. */
+    /** The fields that a line in export format can have. */
     enum Name {
         TYPE,
         KEY,
@@ -48,7 +49,7 @@ final class OperationFields {
         private static final Map<String, Name> BY_TEXT =
                 Stream.of(values()).collect(Collectors.toUnmodifiableMap(Name::toString, Function.identity()));
 
-        /** The field with this name, or null. */
+        /** Returns the field with the given lower-case name, or null if there is none. */
         static @Nullable Name of(String text) {
             return BY_TEXT.get(text);
         }
@@ -65,8 +66,10 @@ final class OperationFields {
     private String type = "put";
     private byte @Nullable [] key;
     private byte @Nullable [] value;
-    /** Whether the value is an empty CSV field, which may also mean that there is no value. */
-    private boolean blank;
+    /**
+     * Whether the value came from an empty CSV field, which can mean either an empty value or, in a delete, no value.
+     */
+    private boolean emptyCsvValue;
 
     private @Nullable TableName table;
     private Encoding encoding = Encoding.TEXT;
@@ -76,23 +79,30 @@ final class OperationFields {
     private boolean erasable;
     private String state = "present";
 
-    /** @param defaultTable the table of operations that name no table */
+    /**
+     * Creates an empty collector.
+     *
+     * @param defaultTable the table for operations that do not name one
+     */
     OperationFields(TableName defaultTable, InstantSource clock) {
         this.defaultTable = defaultTable;
         this.clock = clock;
     }
 
-    /** Whether a field only names the place of an entry, and is ignored. */
+    /**
+     * Returns whether the named field only gives an entry's location in the ledger, such as its block height. An import
+     * ignores such fields.
+     */
     static boolean isPlace(String name) {
-        return PLACES.contains(name);
+        return LOCATION_FIELDS.contains(name);
     }
 
-    /** Clears the fields for the next line. */
+    /** Resets all fields to their defaults, ready for the next line. */
     void begin() {
         type = "put";
         key = null;
         value = null;
-        blank = false;
+        emptyCsvValue = false;
         table = null;
         encoding = Encoding.TEXT;
         ttlSeconds = 0;
@@ -102,22 +112,30 @@ final class OperationFields {
         state = "present";
     }
 
-    /** @param written the key as it is written, in UTF-8; not copied */
+    /**
+     * Sets the key, without copying the array.
+     *
+     * @param written the UTF-8 bytes of the key as it appears in the file, before any base64 decoding
+     */
     void key(byte[] written) {
         key = written;
     }
 
-    /** @param written the value as it is written, in UTF-8; not copied. A delete may have an empty one */
+    /**
+     * Sets the value from a CSV field, without copying the array. A delete may have an empty value.
+     *
+     * @param written the UTF-8 bytes of the value as it appears in the file, before any base64 decoding
+     */
     void value(byte[] written) {
         value = written;
-        blank = written.length == 0;
+        emptyCsvValue = written.length == 0;
     }
 
     void table(TableName named) {
         table = named;
     }
 
-    /** Sets a field to a text. */
+    /** Parses the string, and assigns the result to the named field. */
     void set(Name name, String text) {
         switch (name) {
             case TYPE -> type = text;
@@ -131,9 +149,9 @@ final class OperationFields {
                     default -> throw new UsageException("encoding must be text or base64, is '" + text + "'");
                 };
             }
-            case TTL_SECONDS -> ttlSeconds = TimeToLive.checked(whole(name, text));
+            case TTL_SECONDS -> ttlSeconds = TimeToLive.checked(parseInteger(name, text));
             case EXPIRES_AT -> {
-                expiresAt = whole(name, text);
+                expiresAt = parseInteger(name, text);
                 if (expiresAt < 1 || expiresAt > EXPIRES_AT_MAX) {
                     throw new UsageException(
                             "expires_at must be microseconds since 1970, at most 2^53 - 1, is " + text);
@@ -150,7 +168,7 @@ final class OperationFields {
         }
     }
 
-    private static long whole(Name name, String text) {
+    private static long parseInteger(Name name, String text) {
         try {
             return Long.parseLong(text);
         } catch (NumberFormatException e) {
@@ -159,9 +177,9 @@ final class OperationFields {
     }
 
     /**
-     * Returns the operation or the table that the fields describe.
+     * Returns the operation or table definition that the collected fields describe.
      *
-     * @param number of the line
+     * @param number the 1-based line number in the input
      * @throws UsageException if a field is missing, fields contradict each other, or a limit is exceeded
      */
     InputLine line(long number) {
@@ -177,7 +195,7 @@ final class OperationFields {
         if (writtenKey == null) {
             throw new UsageException("key is missing");
         }
-        if (delete && (writtenValue != null && !blank || ttlSeconds != 0 || expiresAt != 0)) {
+        if (delete && (writtenValue != null && !emptyCsvValue || ttlSeconds != 0 || expiresAt != 0)) {
             throw new UsageException("a delete has neither value nor ttl_seconds");
         }
         if (!state.equals("present")) {
@@ -198,7 +216,10 @@ final class OperationFields {
                 ttlSeconds == 0 ? expiresAt : TimeToLive.expiry(clock, ttlSeconds));
     }
 
-    /** As {@link #line}, for a put that has the type {@link DefinitionsInput#RECORD}. */
+    /**
+     * Returns the put that the collected fields describe, for a record line of {@code export --definitions}. The line's
+     * type must be {@link DefinitionsInput#RECORD}.
+     */
     OperationLine exportedRecord(long number) {
         if (!type.equals(DefinitionsInput.RECORD)) {
             throw new UsageException("type must be " + DefinitionsInput.RECORD + ", is '" + type + "'");
@@ -211,7 +232,10 @@ final class OperationFields {
         return encoding == Encoding.TEXT ? written : encoding.decode(what, new String(written, StandardCharsets.UTF_8));
     }
 
-    /** Returns a table. In CSV, the column for the value has the policy, such as {@code versioned erasable}. */
+    /**
+     * Returns the table definition that the collected fields describe. In CSV, the value column holds the table's
+     * policy, such as {@code versioned erasable}.
+     */
     private TableLine table(long number) {
         TableName named = table;
         if (named == null) {

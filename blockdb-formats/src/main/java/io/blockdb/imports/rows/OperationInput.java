@@ -3,33 +3,37 @@ package io.blockdb.imports.rows;
 import java.io.Closeable;
 import java.io.IOException;
 
-/** The input of an import, line by line or row by row. */
+/** A cursor over the parsed lines or rows of an import's input, independent of the file format. */
 public interface OperationInput extends Closeable {
-    /** Goes to the next line or row that is not empty; false at the end. */
+    /** Advances to the next non-empty line or row. Returns false at the end of the input. */
     boolean next() throws IOException;
 
-    /** Number of the line, from 1. If the row has several lines, of the first one. */
+    /**
+     * Returns the 1-based number of the current line. For a row that spans several lines, this is the number of the
+     * first.
+     */
     long line();
 
     /**
-     * Returns what the line describes.
+     * Parses the current line into an operation, a table definition or a line to skip.
      *
-     * @throws io.blockdb.text.UsageException if the line is malformed or cannot be written
-     * @throws AmbiguousCellException if a cell can mean two things
+     * @throws io.blockdb.text.UsageException if the line is malformed, or does not describe a valid write
+     * @throws AmbiguousCellException if a cell has two possible meanings
      */
     InputLine read() throws IOException;
 
-    /** How many bytes of the input end with this line. */
+    /** Returns the byte offset in the input just after the current line. */
     long offset();
 
-    /** How many lines of the input end in these bytes. */
+    /** Returns the number of input lines that end at or before {@link #offset}. */
     long linesEnded();
 
     /**
-     * Continues after a line. Called before anything is read.
+     * Skips to just after a line that an earlier run has read, to resume an import. Must be called before anything is
+     * read.
      *
-     * @param offset what {@link #offset} returned for the line
-     * @param lines what {@link #linesEnded} returned for the line
+     * @param offset the result of {@link #offset} for that line
+     * @param lines the result of {@link #linesEnded} for that line
      */
     void skipTo(long offset, long lines) throws IOException;
 }

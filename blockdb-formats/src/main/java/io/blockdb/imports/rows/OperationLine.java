@@ -6,21 +6,21 @@ import io.blockdb.db.WriteBatch;
 import io.blockdb.text.Text;
 
 /**
- * An operation that a line or a row describes.
+ * A put or delete that was parsed from an input line or row.
  *
- * @param line number of the line, from 1
- * @param delete whether it is a delete; else it is a put
+ * @param line the 1-based line number in the input
+ * @param delete true for a delete, false for a put
  * @param value the value of a put; empty for a delete
- * @param expiresAt in microseconds since the Unix epoch, 0 = never
+ * @param expiresAt the expiry time in microseconds since the Unix epoch, or 0 for never
  */
 public record OperationLine(long line, boolean delete, TableName table, byte[] key, byte[] value, long expiresAt)
         implements InputLine {
-    /** The bytes that count towards the limit of a batch. */
+    /** Returns the total length of key and value in bytes, which counts towards the size limit of a batch. */
     public int size() {
         return key.length + value.length;
     }
 
-    /** Adds it to a batch. */
+    /** Adds this operation to a write batch. */
     public void addTo(WriteBatch batch) {
         if (delete) {
             batch.delete(table, key);
@@ -29,12 +29,12 @@ public record OperationLine(long line, boolean delete, TableName table, byte[] k
         }
     }
 
-    /** The message for the refusal of this operation. */
+    /** Returns the error message that explains why the database has rejected this operation. */
     public String complaint(RefusedException e) {
         return switch (e.reason()) {
             case DUPLICATE_KEY -> alreadyExists(Text.shown(key));
             case KEY_ABSENT -> "Key '" + Text.shown(key) + "' not found";
-            // The message describes only the first of the refused operations.
+            // The exception's own message describes only the first of the rejected operations.
             case DUPLICATE_VALUE ->
                 e.operations().size() == 1
                         ? String.valueOf(e.getMessage())
@@ -44,7 +44,7 @@ public record OperationLine(long line, boolean delete, TableName table, byte[] k
         };
     }
 
-    /** The message for a key that holds another value. */
+    /** Returns the error message for a key that already has a different value in a write-once table. */
     public static String alreadyExists(String key) {
         return "Key '" + key + "' already exists. BlockDB is append-only and does not allow updates.";
     }

@@ -10,15 +10,19 @@ import java.io.IOException;
 import java.time.InstantSource;
 
 /**
- * Reads operations and tables from JSON objects. An operation has the fields {@code type} (put or delete), {@code key},
- * {@code value}, {@code table}, {@code encoding} (text or base64), and {@code ttl_seconds} or {@code expires_at}. A
- * table has the type {@code table}, and the fields {@code policy} and {@code erasable}. The fields in which
- * {@code scan} writes the place of an entry are ignored. Other fields are refused, because they may be misspelt.
+ * Parses JSON objects in export format into operations and table definitions. An operation has the fields {@code type}
+ * (put or delete), {@code key}, {@code value}, {@code table}, {@code encoding} (text or base64), and
+ * {@code ttl_seconds} or {@code expires_at}. A table definition has the type {@code table}, and the fields
+ * {@code policy} and {@code erasable}. The fields in which {@code scan} prints an entry's location in the ledger are
+ * ignored. Unknown fields are rejected, because they may be misspellings.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class OperationParser {
-    /** Follows the name of an unknown field in an import, where the usual cause is a forgotten option. */
+    /**
+     * The advice that an import appends to an "unknown field" error, whose usual cause is a forgotten {@code --key}
+     * option.
+     */
     public static final String KEY_ADVICE =
             "; unless the file is in export format, specify its key field with --key or --key-template";
 
@@ -26,7 +30,11 @@ public final class OperationParser {
     private final OperationFields fields;
     private final ObjectParser objects;
 
-    /** @param defaultTable the table of lines that name no table */
+    /**
+     * Creates a parser for files that the command line reads.
+     *
+     * @param defaultTable the table for lines that do not name one
+     */
     public OperationParser(TableName defaultTable, InstantSource clock) {
         this(defaultTable, clock, ObjectParser.OF_FILES, "");
     }
@@ -38,9 +46,9 @@ public final class OperationParser {
     }
 
     /**
-     * Parses an operation.
+     * Parses a JSON object that describes a put or a delete.
      *
-     * @throws UsageException if the line is not an operation, or exceeds a limit
+     * @throws UsageException if the line is not such an object, or exceeds a limit
      */
     public OperationLine parse(long number, String line) throws IOException {
         if (parseAny(number, line) instanceof OperationLine operation) {
@@ -50,9 +58,9 @@ public final class OperationParser {
     }
 
     /**
-     * Parses an operation or a table.
+     * Parses a JSON object that describes a put, a delete or a table.
      *
-     * @throws UsageException if the line is neither, or exceeds a limit
+     * @throws UsageException if the line is not such an object, or exceeds a limit
      */
     InputLine parseAny(long number, String line) throws IOException {
         readFields(line);
@@ -60,9 +68,9 @@ public final class OperationParser {
     }
 
     /**
-     * Parses a record of an export with definitions.
+     * Parses a record line of a file written by {@code export --definitions}.
      *
-     * @throws UsageException if the line is none, or exceeds a limit
+     * @throws UsageException if the line is not a record, or exceeds a limit
      */
     OperationLine parseRecord(long number, String line) throws IOException {
         readFields(line);

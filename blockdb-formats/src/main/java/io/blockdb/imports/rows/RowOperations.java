@@ -13,24 +13,24 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows after the header of a CSV or TSV file. Blank rows, repeated headers, totals and footers become an
- * {@link SkippedLine}.
+ * Reads the data rows of a CSV or TSV file as import operations. Blank rows, repeated headers, totals and footers are
+ * returned as {@link SkippedLine}s.
  *
- * <p>Only the end of the input shows which rows are the footer. So rows that may belong to it are held back, and a
- * blank row can overtake them.
+ * <p>Whether a row belongs to the footer is known only at the end of the input, or when a record follows. Possible
+ * footer rows are therefore buffered, and a later blank row may be returned before them.
  */
 final class RowOperations implements OperationInput {
-    /** The most rows of a footer. */
+    /** The maximum number of rows in a footer. */
     static final int FOOTER_MAX = 1000;
 
-    /** The character that old programs for DOS write at the end of a text. */
+    /** The end-of-file character (Ctrl-Z) that old DOS programs append to text files. */
     private static final byte END_OF_FILE = 0x1a;
 
     /**
-     * What {@code --skip-footer} says.
+     * The parsed value of {@code --skip-footer}.
      *
-     * @param skip whether the option is given
-     * @param rows how many rows at the end are the footer; -1: those that look like it
+     * @param skip whether the option was given
+     * @param rows the number of trailing rows to skip, or -1 to detect the footer
      */
     record Footer(boolean skip, int rows) {
         static final Footer UNKNOWN = new Footer(false, -1);
@@ -38,10 +38,11 @@ final class RowOperations implements OperationInput {
     }
 
     /**
-     * A row that was read.
+     * A parsed row that is buffered until it is returned.
      *
-     * @param content returns what the row describes, or throws why it cannot be written
-     * @param text its beginning; empty if it cannot belong to the footer
+     * @param content returns the converted row, or throws the exception that its conversion raised
+     * @param look the classification of the row as a record or a total
+     * @param text the start of the row, for messages; empty if the row cannot be a total or a footer
      */
     private record Row(
             long line, long offset, long linesEnded, Supplier<InputLine> content, RowKind look, String text) {
@@ -58,14 +59,16 @@ final class RowOperations implements OperationInput {
     private final Footer footer;
     private final SumRowDetector sums;
 
-    private final Queue<Row> held = new ArrayDeque<>();
+    private final Queue<Row> footerCandidates = new ArrayDeque<>();
     private final Queue<Row> ready = new ArrayDeque<>();
     private @Nullable Row current;
     private boolean ended;
 
     /**
-     * @param rows the input, positioned at the first row after the header
-     * @param footerDetector null if every row is a record
+     * Creates an input for the data rows of a file.
+     *
+     * @param rows the parser, positioned at the first row after the header
+     * @param footerDetector null to disable the detection of totals and footers
      */
     RowOperations(
             DelimitedInput rows,
@@ -92,21 +95,21 @@ final class RowOperations implements OperationInput {
             if (ended) {
                 endTable();
             } else {
-                take();
+                processRow();
             }
         }
         current = ready.poll();
         return current != null;
     }
 
-    private void take() {
+    private void processRow() {
         if (rows.problem() == null && isBlank()) {
             skip("all its cells are empty");
             return;
         }
         if (rows.problem() == null && isHeader()) {
             if (footer.rows < 0) {
-                endTable(); // files were joined
+                endTable(); // a repeated header means that files were concatenated
             }
             sums.endSection();
             skip("it repeats the header");
@@ -114,13 +117,13 @@ final class RowOperations implements OperationInput {
         }
         RowKind look = footerDetector == null
                 ? RowKind.RECORD
-                : footerDetector.classify(rows, footer.rows < 0 && !held.isEmpty());
+                : footerDetector.classify(rows, footer.rows < 0 && !footerCandidates.isEmpty());
         RowKind shape = rows.problem() == null ? sums.classify(this::cell, look == RowKind.TOTAL) : RowKind.RECORD;
         int toHold = footer.rows >= 0 ? footer.rows : look == RowKind.RECORD && shape != RowKind.TOTAL ? 0 : FOOTER_MAX;
         String text = toHold == 0 && shape == RowKind.RECORD ? "" : Cells.shown(String.join(separator, Cells.of(rows)));
-        held.add(new Row(rows.line(), rows.offset(), rows.linesEnded(), content(), shape, text));
-        while (held.size() > toHold) {
-            Row row = held.remove();
+        footerCandidates.add(new Row(rows.line(), rows.offset(), rows.linesEnded(), convertRow(), shape, text));
+        while (footerCandidates.size() > toHold) {
+            Row row = footerCandidates.remove();
             ready.add(
                     switch (row.look) {
                         case TOTAL -> leftOut(row, "a total");
@@ -143,10 +146,10 @@ final class RowOperations implements OperationInput {
         ready.add(new Row(rows.line(), rows.offset(), rows.linesEnded(), () -> line, RowKind.RECORD, ""));
     }
 
-    /** The rows that are still held back are the footer. */
+    /** Releases all buffered rows as footer rows, because their table has ended. */
     private void endTable() {
-        held.forEach(row -> ready.add(leftOut(row, "a total or a footer")));
-        held.clear();
+        footerCandidates.forEach(row -> ready.add(leftOut(row, "a total or a footer")));
+        footerCandidates.clear();
     }
 
     private Row leftOut(Row row, String what) {
@@ -158,8 +161,11 @@ final class RowOperations implements OperationInput {
                                 + ": --skip-footer leaves it out, and --skip-footer 0 treats it as a record");
     }
 
-    /** Converts the row at once, because the next one overwrites its cells. */
-    private Supplier<InputLine> content() {
+    /**
+     * Converts the current row immediately, because reading the next row overwrites its cells. The returned supplier
+     * yields the result, or rethrows the conversion error.
+     */
+    private Supplier<InputLine> convertRow() {
         try {
             String problem = rows.problem();
             if (problem != null) {
@@ -228,12 +234,12 @@ final class RowOperations implements OperationInput {
             rows.skipTo(offset, lines);
             return;
         }
-        // A later total is recognized only by all the rows above it.
+        // Parse the skipped rows too, because detecting a later total needs the running sums of all rows above it.
         while (rows.offset() < offset && rows.next()) {
-            take();
+            processRow();
             ready.clear();
         }
-        held.clear();
+        footerCandidates.clear();
     }
 
     @Override

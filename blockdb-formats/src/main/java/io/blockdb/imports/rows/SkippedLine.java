@@ -1,19 +1,22 @@
 package io.blockdb.imports.rows;
 
 /**
- * A line that is not written, although nothing in it is malformed.
+ * An input line that is well-formed but not imported, such as a title, a blank row or a total.
  *
- * @param line number of the line, from 1
- * @param reason what the line is
+ * @param line the 1-based line number in the input
+ * @param reason why the line is not imported, for messages
  */
 public record SkippedLine(long line, Kind kind, String reason) implements InputLine {
-    /** What the import does about the line. */
+    /** How the import reports a line that it does not write. */
     public enum Kind {
-        /** Nothing is lost, so only a dry run mentions it. */
+        /**
+         * The line is skipped silently, because no data is lost. Only a detailed report, such as that of a dry run,
+         * lists it.
+         */
         SKIPPED,
-        /** {@code --skip-footer} leaves it out, and the import says so. */
+        /** The line is a total or footer that {@code --skip-footer} excludes. The import prints a note. */
         FOOTER,
-        /** It looks like a total or a footer, but no option says so: it fails. */
+        /** The line looks like a total or a footer, but no option confirms that. The import reports it as failed. */
         DOUBTFUL
     }
 

@@ -8,30 +8,37 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * Finds totals in any language by their shape. Such a row lacks a field that all records have, and one of its amounts
- * is the sum of the records above: of all, or of those since the last total or header.
+ * Detects total rows by arithmetic, so that it works in any language. A total leaves empty a column that all records
+ * fill, and one of its amounts equals the sum of the records above it. That sum covers either all records, or those
+ * since the last total or header.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class SumRowDetector {
-    /** Amounts are counted in billionths. They may overflow, because only their differences matter. */
+    /**
+     * The number of decimal places in the fixed-point representation of amounts. Overflow is harmless, because only the
+     * differences between sums matter.
+     */
     private static final int DECIMALS = 9;
 
-    /** A cell of this length may be a calculated amount, such as a third, that was rounded to 15 digits. */
+    /**
+     * The cell length, in characters, from which an amount may be a calculated value, such as a third, that a
+     * spreadsheet has rounded to 15 digits.
+     */
     private static final int ROUNDED_LENGTH = 14;
 
-    /** Rounding changes such an amount and its total by at most one part in so many. */
-    private static final long ROUNDED_PARTS = 100_000_000_000_000L;
+    /** The reciprocal of the maximum relative error that rounding to 15 digits causes in an amount and its total. */
+    private static final long ROUNDING_ERROR_DIVISOR = 100_000_000_000_000L;
 
     private final int width;
     private final List<RunningSum> sums = new ArrayList<>();
 
-    /** The columns that each of the first records fills. */
-    private final BitSet required = new BitSet();
+    /** The indexes of the columns that every sampled record fills. A total leaves at least one of them empty. */
+    private final BitSet requiredColumns = new BitSet();
 
     private boolean hasTotals;
 
-    /** The sum of one column, read with one decimal mark. */
+    /** The running sums of one column, for one of the two possible decimal marks. */
     private static final class RunningSum {
         final int column;
         final char mark;
@@ -41,7 +48,10 @@ final class SumRowDetector {
         long termsOfAll;
         long termsOfSection;
 
-        /** How far rounded amounts may have moved the sums. */
+        /**
+         * The accumulated bound on rounding errors, in billionths. An amount within this distance of a sum counts as
+         * equal to it.
+         */
         long tolerance;
 
         RunningSum(int column, char mark) {
@@ -49,7 +59,10 @@ final class SumRowDetector {
             this.mark = mark;
         }
 
-        /** How many amounts above add up to the current one; 0 if it is no sum. */
+        /**
+         * Returns the number of preceding amounts that add up to the current row's amount, or 0 if that amount is not
+         * their sum.
+         */
         long terms() {
             return current == 0 ? 0 : matches(ofAll) ? termsOfAll : matches(ofSection) ? termsOfSection : 0;
         }
@@ -61,7 +74,7 @@ final class SumRowDetector {
         void read(String cell) {
             current = amount(cell, mark);
             if (cell.length() >= ROUNDED_LENGTH && cell.indexOf(mark) >= 0) {
-                tolerance += 2 + Math.abs(current / ROUNDED_PARTS);
+                tolerance += 2 + Math.abs(current / ROUNDING_ERROR_DIVISOR);
             }
         }
 
@@ -75,7 +88,12 @@ final class SumRowDetector {
         }
     }
 
-    /** @param body the first rows after the header */
+    /**
+     * Creates a detector that derives from sample rows which columns hold amounts, and which columns records always
+     * fill.
+     *
+     * @param body the first data rows after the header
+     */
     SumRowDetector(Header header, List<List<String>> body) {
         this.width = header.named();
         for (int column = 0; column < width; column++) {
@@ -84,7 +102,7 @@ final class SumRowDetector {
                 sums.addAll(List.of(new RunningSum(column, '.'), new RunningSum(column, ',')));
             }
         }
-        required.set(0, width);
+        requiredColumns.set(0, width);
         boolean first = true;
         for (List<String> row : body) {
             IntFunction<String> cells = cells(row);
@@ -93,10 +111,10 @@ final class SumRowDetector {
                 first = true;
             } else if (classify(cells, row.stream().anyMatch(FooterDetector::isLabel)) == RowKind.RECORD
                     && sums.stream().anyMatch(sum -> sum.current != 0)) {
-                // The first row below a header may be an opening balance.
+                // Ignore the first row below a header, which may be an opening balance with empty cells.
                 IntStream.range(0, first ? 0 : width)
                         .filter(i -> isEmpty(cells.apply(i)))
-                        .forEach(required::clear);
+                        .forEach(requiredColumns::clear);
                 first = false;
             }
         }
@@ -108,7 +126,8 @@ final class SumRowDetector {
     }
 
     /**
-     * Whether most cells of a column are numbers, and these do not count the rows: 3 follows 1 and 2, and is no total.
+     * Returns whether a column holds amounts: most of its non-empty cells are numbers, and they are not row numbers.
+     * Row numbers are excluded because 3 would look like the total of 1 and 2.
      */
     private static boolean areAmounts(List<String> cells) {
         List<String> numbers =
@@ -128,10 +147,10 @@ final class SumRowDetector {
     }
 
     /**
-     * Takes the next row. Returns {@code TOTAL} if a word names it so, {@code SUM} if only its shape does, or else
-     * {@code RECORD}.
+     * Classifies the next row, and adds it to the running sums if it is a record. Returns {@code TOTAL} for a labelled
+     * total, {@code SUM} if only the row's amounts and empty cells suggest a total, and otherwise {@code RECORD}.
      *
-     * @param total whether it is already known to be a total
+     * @param total whether the caller has already identified the row as a total
      */
     RowKind classify(IntFunction<String> cells, boolean total) {
         long terms = 0;
@@ -139,19 +158,23 @@ final class SumRowDetector {
             sum.read(cells.apply(sum.column));
             terms = Math.max(terms, sum.terms());
         }
-        boolean shaped = terms > 0 && required.stream().mapToObj(cells).anyMatch(SumRowDetector::isEmpty);
-        boolean named = total || shaped && isNamed(cells);
-        if (named || shaped && (terms > 1 || hasTotals)) {
+        boolean looksLikeSum =
+                terms > 0 && requiredColumns.stream().mapToObj(cells).anyMatch(SumRowDetector::isEmpty);
+        boolean labelled = total || looksLikeSum && hasTotalLabel(cells);
+        if (labelled || looksLikeSum && (terms > 1 || hasTotals)) {
             hasTotals |= terms > 1;
             endSection();
-            return named ? RowKind.TOTAL : RowKind.SUM;
+            return labelled ? RowKind.TOTAL : RowKind.SUM;
         }
         sums.forEach(RunningSum::add);
         return RowKind.RECORD;
     }
 
-    /** A row with a date may be a purchase from a company named Total, or the transfer of a balance. */
-    private boolean isNamed(IntFunction<String> cells) {
+    /**
+     * Returns whether the row contains a word for "total", and no date. A dated row may be a purchase from a company
+     * named Total, or a balance transfer.
+     */
+    private boolean hasTotalLabel(IntFunction<String> cells) {
         List<String> row = IntStream.range(0, width).mapToObj(cells).toList();
         return row.stream().anyMatch(FooterDetector::mentionsTotal)
                 && row.stream().noneMatch(DateCellConverter::isDate);
@@ -164,12 +187,15 @@ final class SumRowDetector {
         }
     }
 
-    /** Whether a cell is blank, or has only a placeholder such as {@code --}. */
+    /** Returns whether a cell is blank, or has only a placeholder such as {@code --} or {@code n/a}. */
     private static boolean isEmpty(String cell) {
         return cell.codePoints().noneMatch(Character::isLetterOrDigit) || cell.equalsIgnoreCase("n/a");
     }
 
-    /** Reads only digits, mark and sign, because this runs for every row. */
+    /**
+     * Parses a cell as an amount in billionths. For speed, because this runs for every row, it validates nothing and
+     * ignores all characters but digits, the decimal mark and the sign.
+     */
     private static long amount(String cell, char mark) {
         long digits = 0;
         int decimals = -1;

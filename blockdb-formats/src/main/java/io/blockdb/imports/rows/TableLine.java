@@ -4,11 +4,11 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.TablePolicy;
 
 /**
- * A line of an export that describes a table. The import creates the table if it is missing.
+ * A line of an export that defines a table. The import creates the table if it does not exist.
  *
- * @param line number of the line, from 1
+ * @param line the 1-based line number in the input
  */
 public record TableLine(long line, TableName table, TablePolicy policy, boolean erasable) implements InputLine {
-    /** Follows the policy of an erasable table in CSV and TSV. */
+    /** The suffix that marks a table as erasable in CSV and TSV, where it follows the table's policy. */
     public static final String ERASABLE = " erasable";
 }

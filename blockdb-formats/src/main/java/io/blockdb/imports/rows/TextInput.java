@@ -13,13 +13,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
 /**
- * Converts text from any encoding to UTF-8. Invalid bytes are not replaced: after the text before them, the input
- * throws an {@link EncodingException}.
+ * A stream that transcodes text from any encoding to UTF-8. Invalid bytes are never replaced: the stream returns all
+ * text before them, and then throws an {@link EncodingException}.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class TextInput extends InputStream {
-    /** The input is not valid text in its encoding. */
+    /** Thrown if the input contains bytes that are invalid in its character encoding. */
     static final class EncodingException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -38,7 +38,7 @@ final class TextInput extends InputStream {
     private final CharBuffer characters = CharBuffer.allocate(CHUNK).flip();
     private final ByteBuffer text = ByteBuffer.allocate(CHUNK).flip();
     private long lines;
-    private boolean returned;
+    private boolean afterCarriageReturn;
     private boolean ended;
 
     TextInput(InputStream in, Charset charset) {
@@ -50,7 +50,7 @@ final class TextInput extends InputStream {
         this.encoder = StandardCharsets.UTF_8.newEncoder();
     }
 
-    /** Reads to the end to check that all of it is valid. */
+    /** Decodes and discards the remaining input, to check that all of it is valid in its encoding. */
     void check() throws IOException {
         while (decode()) {
             characters.position(characters.limit());
@@ -80,7 +80,7 @@ final class TextInput extends InputStream {
         in.close();
     }
 
-    /** Makes UTF-8 available in {@link #text}; false at the end. */
+    /** Ensures that {@link #text} has unread UTF-8 bytes. Returns false at the end of the input. */
     private boolean fill() throws IOException {
         while (!text.hasRemaining()) {
             if (!decode()) {
@@ -93,7 +93,7 @@ final class TextInput extends InputStream {
         return true;
     }
 
-    /** Makes characters available; false at the end. */
+    /** Ensures that {@link #characters} has unread decoded characters. Returns false at the end of the input. */
     private boolean decode() throws IOException {
         if (characters.hasRemaining()) {
             return true;
@@ -126,13 +126,13 @@ final class TextInput extends InputStream {
         for (int i = 0; i < limit; i++) {
             char c = decoded[i];
             if (c == '\n') {
-                lines += returned ? 0 : 1;
-                returned = false;
+                lines += afterCarriageReturn ? 0 : 1;
+                afterCarriageReturn = false;
             } else if (c == '\r') {
                 lines++;
-                returned = true;
+                afterCarriageReturn = true;
             } else {
-                returned = false;
+                afterCarriageReturn = false;
             }
         }
     }
@@ -141,8 +141,8 @@ final class TextInput extends InputStream {
         byte[] found = new byte[Math.min(length, encoded.remaining())];
         encoded.duplicate().get(found);
         String bytes = HexFormat.ofDelimiter(" ").withPrefix("0x").formatHex(found);
-        String way = charset.equals(StandardCharsets.UTF_8) ? EncodingHint.of(encoded) : "try another --encoding";
+        String advice = charset.equals(StandardCharsets.UTF_8) ? EncodingHint.of(encoded) : "try another --encoding";
         return new EncodingException(
-                "line " + (lines + 1) + " is not " + charset.name() + " (found " + bytes + "): " + way);
+                "line " + (lines + 1) + " is not " + charset.name() + " (found " + bytes + "): " + advice);
     }
 }

@@ -9,14 +9,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Checks the border between the titles of a file and its table, if the user has not named the header's line. Records
- * that pass for titles would be lost. A title that passes for the header would give each cell a wrong name.
+ * Checks the detected boundary between a file's title rows and its table, when the user has not specified the header
+ * line. Records mistaken for titles would be lost, and a title mistaken for the header would give every column a wrong
+ * name.
  */
 final class TitleCheck {
-    /** Banks write titles as a name and a value, and up to this many of them look alike. */
+    /**
+     * The maximum number of title rows with the same pattern of cells; more are taken to be a table. Bank statements
+     * start with several similar rows that each have a name and a value.
+     */
     private static final int ALIKE_TITLES_MAX = 9;
 
-    /** How many rows below the supposed header are examined for a better one. */
+    /** The number of rows below the detected header that are examined for a more plausible header. */
     private static final int LATER_HEADERS = 5;
 
     private enum Kind {
@@ -28,8 +32,11 @@ final class TitleCheck {
     private TitleCheck() {}
 
     /**
-     * @param rows the first rows of the file, without the blank ones
-     * @throws UsageException if the titles may be another table, or the header may be a title
+     * Checks that the rows above the detected header are only titles, and that no row just below it is a more plausible
+     * header.
+     *
+     * @param rows the first non-blank rows of the file
+     * @throws UsageException if the titles could be another table, or the header could be a title
      */
     static void require(Table table, List<Row> rows) {
         int header =
@@ -51,8 +58,8 @@ final class TitleCheck {
     }
 
     /**
-     * Whether many rows have cells of the same kinds, or two wide ones with figures follow a row that can be their
-     * header.
+     * Returns whether the supposed title rows look like a table of their own. They do if many have the same pattern of
+     * cells, or if a header-like row is followed by two wide rows with numbers or dates.
      */
     private static boolean areTable(List<Row> titles) {
         Map<List<Kind>, Integer> alike = new HashMap<>();

@@ -9,9 +9,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options that give the columns of an imported file their types.
+ * The options that specify the types of an imported file's columns, and the notation of its numbers and dates.
  *
- * @param types such as {@code amount=number}
+ * @param types the values of {@code --type}, such as {@code amount=number}
  */
 public record TypeOptions(
         List<String> types,
@@ -19,7 +19,7 @@ public record TypeOptions(
         boolean decimalPoint,
         @Nullable String dateFormat) {
     /**
-     * The columns that {@code --type} names.
+     * Validates the options, and returns the names of the columns that {@code --type} refers to.
      *
      * @throws UsageException if an option is malformed, or would have no effect
      */
@@ -39,9 +39,9 @@ public record TypeOptions(
     }
 
     /**
-     * The columns that are not text, in their order.
+     * Returns the number and date columns, in file order, each with a new converter.
      *
-     * @throws UsageException if a column is missing or has two types
+     * @throws UsageException if a column does not exist, or was given two types
      */
     List<TypedColumn> columns(Header header) {
         Map<Integer, ColumnType> byIndex = new TreeMap<>();
@@ -64,7 +64,7 @@ public record TypeOptions(
         return columns;
     }
 
-    /** The places of the columns that {@code --type} makes text. */
+    /** Returns the sorted indexes of the columns that {@code --type} explicitly declares as text. */
     List<Integer> texts(Header header) {
         return types.stream()
                 .filter(given -> type(given) == ColumnType.TEXT)
@@ -73,7 +73,10 @@ public record TypeOptions(
                 .toList();
     }
 
-    /** What the options say about these columns, whatever their order; empty if all columns are text. */
+    /**
+     * Returns a canonical description of how the given columns are converted, which does not depend on the order of the
+     * options. It is empty if there are no such columns.
+     */
     String meaning(List<TypedColumn> columns) {
         StringBuilder meaning = new StringBuilder();
         columns.forEach(column -> meaning.append(column.index() + "=" + column.type() + " "));

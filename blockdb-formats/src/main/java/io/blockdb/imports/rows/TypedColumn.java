@@ -4,17 +4,17 @@ import io.blockdb.text.UsageException;
 import java.util.function.UnaryOperator;
 
 /**
- * A column whose cells are converted before they are stored.
+ * A number or date column, whose cells are converted before they are stored.
  *
- * @param index its place in the header, from 0
- * @param conversion converts a cell that is not empty
+ * @param index the 0-based position of the column in the header
+ * @param conversion converts a non-empty cell
  */
 public record TypedColumn(int index, String name, ColumnType type, UnaryOperator<String> conversion) {
     /**
-     * Converts the cell of this column. A blank cell gives an empty text.
+     * Returns the converted value of this column in the current row, or an empty string if the cell is blank.
      *
-     * @throws UsageException if the cell does not fit the type
-     * @throws AmbiguousCellException if it can mean two things
+     * @throws UsageException if the cell is not valid for the column's type
+     * @throws AmbiguousCellException if the cell has two possible meanings
      */
     String convert(DelimitedInput row) {
         String cell = Cells.plain(String.valueOf(row.text(index)));
@@ -27,7 +27,7 @@ public record TypedColumn(int index, String name, ColumnType type, UnaryOperator
         }
     }
 
-    /** The JSON for what {@link #convert} returned. */
+    /** Formats a result of {@link #convert} as JSON: null for an empty cell, a number, or a date in quotes. */
     String json(String converted) {
         return converted.isEmpty() ? "null" : type == ColumnType.NUMBER ? converted : '"' + converted + '"';
     }

@@ -16,12 +16,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The number format of a cell. A workbook stores dates, times and many ids as numbers, and only the format tells them
- * apart.
+ * The number format of a workbook cell. Workbooks store dates, times and many identifiers as numbers, and only the
+ * format distinguishes them.
  *
- * @param pattern the places of an id such as {@code 000-00}, or a zero for each decimal place of an amount
- * @param currency the one that an amount is shown in; empty if there is none
- * @param condition null if the format holds for all numbers
+ * @param pattern for an identifier, its digit placeholders, such as {@code 000-00}; for an amount, one zero per decimal
+ *     place
+ * @param currency the currency that the format displays; empty if there is none
+ * @param condition null if the format applies to all numbers
  */
 record CellFormat(
         Category category,
@@ -30,10 +31,16 @@ record CellFormat(
         @Nullable SectionCondition condition) {
     static final CellFormat GENERAL = new CellFormat(Category.AMOUNT, "", "", null);
 
-    /** Excel calculates and shows so many digits. Further ones come from binary fractions. */
+    /**
+     * The number of significant digits that Excel calculates and displays. Further digits in a stored number are
+     * artefacts of binary floating point.
+     */
     private static final int DIGITS = 15;
 
-    /** A large amount keeps further digits if it would otherwise have fewer decimal places. */
+    /**
+     * The minimum number of decimal places that rounding leaves. A large amount keeps more than 15 significant digits
+     * if necessary, unless two or three places already give the same {@code double}.
+     */
     private static final int DECIMALS_MIN = 4;
 
     private static final int LENGTH_MAX = 400;
@@ -55,7 +62,9 @@ record CellFormat(
             .map(Currency::getCurrencyCode)
             .collect(Collectors.toUnmodifiableSet());
 
-    /** A condition such as {@code [<=9999]}, and the format of the numbers that do not meet it. */
+    /**
+     * The condition of a format section, such as {@code [<=9999]}, and the format for the numbers that do not meet it.
+     */
     record SectionCondition(String operator, double bound, CellFormat otherwise) {
         boolean holds(double number) {
             return operator.contains(number < bound ? "<" : number > bound ? ">" : "=");
@@ -71,7 +80,7 @@ record CellFormat(
         DURATION
     }
 
-    /** A format that a workbook need not declare. */
+    /** Returns the built-in number format with the given id, which a workbook can use without declaring it. */
     static CellFormat builtIn(int id) {
         return switch (id) {
             case 2, 4, 7, 8, 39, 40, 43, 44 -> of("0.00");
@@ -84,13 +93,20 @@ record CellFormat(
         };
     }
 
-    /** @param code such as {@code #,##0.00 "EUR"} or {@code dd.mm.yyyy} */
+    /**
+     * Parses an Excel number format.
+     *
+     * @param code the format code, such as {@code #,##0.00 "EUR"} or {@code dd.mm.yyyy}
+     */
     static CellFormat of(String code) {
         XmlPart.require(code.length() <= LENGTH_MAX, "a number format is too long");
         return of(code, CONDITIONS_MAX);
     }
 
-    /** The first section decides, unless it has a condition. The others only show signs, zero and texts differently. */
+    /**
+     * Parses a format code that may have several sections separated by semicolons. Only the first section is used,
+     * unless it has a condition. The others merely change how negative numbers, zero and text are displayed.
+     */
     private static CellFormat of(String code, int conditionsLeft) {
         Matcher sections = SECTION.matcher(code);
         if (!sections.matches()) {
@@ -106,30 +122,34 @@ record CellFormat(
     }
 
     private static CellFormat ofSection(String code, @Nullable SectionCondition condition) {
-        String signs = DECORATION.matcher(code.toLowerCase(Locale.ROOT)).replaceAll("");
-        Matcher decimals = DECIMALS.matcher(signs);
-        boolean digits = signs.replaceAll("s]?[.,]0+", "s").matches(".*[0#?].*");
-        boolean time = signs.matches(".*[hs].*");
-        if (!digits && signs.matches(".*([ymdhs]|aaa).*")) {
-            Category withTime = signs.matches(".*[yd].*") ? Category.DATE_TIME : Category.TIME;
+        String formatChars = DECORATION.matcher(code.toLowerCase(Locale.ROOT)).replaceAll("");
+        Matcher decimals = DECIMALS.matcher(formatChars);
+        boolean digits = formatChars.replaceAll("s]?[.,]0+", "s").matches(".*[0#?].*");
+        boolean time = formatChars.matches(".*[hs].*");
+        if (!digits && formatChars.matches(".*([ymdhs]|aaa).*")) {
+            Category withTime = formatChars.matches(".*[yd].*") ? Category.DATE_TIME : Category.TIME;
             return new CellFormat(
-                    signs.contains("[") ? Category.DURATION : time ? withTime : Category.DATE, "", "", condition);
+                    formatChars.contains("[") ? Category.DURATION : time ? withTime : Category.DATE, "", "", condition);
         }
-        if (signs.equals("@")) {
+        if (formatChars.equals("@")) {
             return new CellFormat(Category.ID, "0", "", condition);
         }
-        if (ID_PLACES.matcher(signs).matches() || LITERAL_ZERO.matcher(code).matches()) {
+        if (ID_PLACES.matcher(formatChars).matches()
+                || LITERAL_ZERO.matcher(code).matches()) {
             return new CellFormat(Category.ID, code.replaceAll("\\[[^]]*]|[_*].", ""), "", condition);
         }
-        String zeros = decimals.find() && !signs.matches(".*[%e].*") ? decimals.group(1) : "";
+        String zeros = decimals.find() && !formatChars.matches(".*[%e].*") ? decimals.group(1) : "";
         return new CellFormat(Category.AMOUNT, zeros, currencyOf(code), condition);
     }
 
-    /** {@code [$-407]} names only a language, and {@code _$} is a blank of that width. */
+    /**
+     * Returns the currency that a format code displays, or an empty string. Two uses of the dollar sign are not
+     * currencies: {@code [$-407]} selects a locale, and {@code _$} is padding of that sign's width.
+     */
     private static String currencyOf(String code) {
         Matcher shared = SHARED_SIGN.matcher(code);
         if (shared.find()) {
-            return shared.group(1) + " of locale " + shared.group(2); // Only that tells US from Canadian dollars.
+            return shared.group(1) + " of locale " + shared.group(2); // distinguishes US from Canadian dollars
         }
         Matcher found = CURRENCY.matcher(code.replaceAll("\\[\\$-[^]]*]|[_*].|\\\\", ""));
         while (found.find()) {
@@ -137,8 +157,8 @@ record CellFormat(
                 return found.group(1) == null ? found.group() : found.group(1);
             }
         }
-        // No list has all signs such as kr and zł. So any word beside the number counts, unless a colon makes it a
-        // label.
+        // No list of currency symbols such as kr and zł is complete. So treat any literal word in the format as a
+        // currency, unless a later colon marks it as a label.
         Matcher word = WORD.matcher(LITERAL.matcher(code)
                 .results()
                 .map(part ->
@@ -148,9 +168,10 @@ record CellFormat(
     }
 
     /**
-     * Converts a stored number. The format adds zeros, but never rounds.
+     * Converts a stored number to the amount, identifier, date or time that it represents in this format. The format
+     * may add zeros, but never causes rounding.
      *
-     * @param from1904 whether the workbook counts days from 1904
+     * @param from1904 whether the workbook uses the 1904 date system
      */
     Sheet.Cell convert(String stored, boolean from1904) {
         BigDecimal number = number(stored);
@@ -182,25 +203,31 @@ record CellFormat(
             String sign = days < 0 && !time.isZero() ? "-" : "";
             return new Sheet.Cell(CellKind.TEXT, sign + (time.toHours() < 10 ? "0" : "") + time.toHours() + minutes);
         }
-        // Excel takes 1900 for a leap year.
-        LocalDate zero = from1904 ? LocalDate.of(1904, 1, 1) : LocalDate.of(1899, 12, days < MARCH_1900 ? 31 : 30);
-        return date(
-                DateTimeFormatter.ISO_LOCAL_DATE_TIME.format(zero.atStartOfDay().plus(time)));
+        // Excel wrongly treats 1900 as a leap year, so the epoch differs by one day for dates before March 1900.
+        LocalDate epoch = from1904 ? LocalDate.of(1904, 1, 1) : LocalDate.of(1899, 12, days < MARCH_1900 ? 31 : 30);
+        return date(DateTimeFormatter.ISO_LOCAL_DATE_TIME.format(
+                epoch.atStartOfDay().plus(time)));
     }
 
-    /** A date in ISO 8601. It keeps a time that the format hides, except midnight. */
+    /**
+     * Returns a text cell for an ISO 8601 date and time. A date-only format drops the time if it is midnight, but keeps
+     * any other time.
+     */
     Sheet.Cell date(String iso) {
         return new Sheet.Cell(
                 CellKind.TEXT, category == Category.DATE ? iso.replaceFirst("T00:00:00(\\.0+)?Z?$", "") : iso);
     }
 
-    /** The decimal number that was meant: Excel stores 1234.56 as 1234.5599999999999. */
+    /**
+     * Parses a stored number, and rounds away floating-point artefacts. For example, Excel stores 1234.56 as
+     * 1234.5599999999999.
+     */
     private static BigDecimal number(String stored) {
         XmlPart.require(stored.length() <= LENGTH_MAX, "a number is too long");
         BigDecimal exact = new BigDecimal(stored.strip());
         XmlPart.require(Math.abs((long) exact.scale()) <= LENGTH_MAX, "a number is too long");
         if (exact.scale() <= 0 && stored.contains("E")) {
-            // A whole number with an exponent was printed from a binary one.
+            // An integer in exponent notation was printed from a double, so digits after the 15th may be artefacts.
             BigDecimal typed = exact.round(new MathContext(DIGITS, RoundingMode.HALF_EVEN));
             return (typed.doubleValue() == exact.doubleValue() ? typed : exact).stripTrailingZeros();
         }
@@ -214,7 +241,10 @@ record CellFormat(
         return exact.stripTrailingZeros();
     }
 
-    /** Fills the places of the pattern from the right. Its other characters, and all in quotes, stay as they are. */
+    /**
+     * Formats an identifier by filling the pattern's digit placeholders from the right. Quoted text and other
+     * characters of the pattern are copied, and surplus digits go before the leftmost placeholder.
+     */
     private String padded(String digits) {
         StringBuilder id = new StringBuilder();
         int left = digits.length();

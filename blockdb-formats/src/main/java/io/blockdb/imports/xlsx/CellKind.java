@@ -1,18 +1,24 @@
 package io.blockdb.imports.xlsx;
 
-/** What the text of a cell means. */
+/** The type of a workbook cell, which determines how an import stores the cell's text. */
 public enum CellKind {
     EMPTY,
-    /** A text, a date or a time. */
+    /** A string, a date or a time. It is stored as a JSON string. */
     TEXT,
-    /** A number that its format shows as a text. It has a decimal point, whatever the texts beside it have. */
+    /**
+     * A negative or fractional number in a cell that is formatted as text or as an identifier. It always has a decimal
+     * point, even if the text cells of its column use a decimal comma.
+     */
     NUMBER_AS_TEXT,
-    /** A JSON number. */
+    /** A number, whose text is valid in JSON. */
     NUMBER,
-    /** {@code true} or {@code false}. */
+    /** A boolean, whose text is {@code true} or {@code false}. */
     BOOLEAN,
-    /** An error such as {@code #DIV/0!}. */
+    /** A spreadsheet error such as {@code #DIV/0!}, or a date that is out of range. */
     ERROR,
-    /** {@code =} and a formula whose result is not stored, or may be a placeholder. */
+    /**
+     * A formula whose result is not stored, or may be a placeholder. The cell's text is {@code =} followed by the
+     * formula.
+     */
     UNCALCULATED
 }

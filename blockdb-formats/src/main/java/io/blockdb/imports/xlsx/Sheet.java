@@ -26,10 +26,11 @@ import java.util.zip.InflaterInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cells of a sheet as TSV with escapes, so that an import finds its header and its totals as in any other table.
- * Line n is row n. The text is kept compressed, with one byte for the kind of each cell.
+ * The cells of a worksheet, converted to TSV with escapes so that an import can detect its header and totals as in any
+ * other file. Line n of the TSV is row n of the sheet. The text is held compressed in memory, along with one byte per
+ * cell for the cell's {@link CellKind}.
  *
- * <p>Threading: filled by one thread, and immutable after {@link #finish}.
+ * <p>One thread fills the sheet. It is immutable after {@link #finish}.
  */
 public final class Sheet {
     private static final int ROWS_MAX = 1 << 20;
@@ -37,7 +38,11 @@ public final class Sheet {
     private static final int ROW_LENGTH_MAX = 1 << 20;
     private static final CellKind[] KINDS = CellKind.values();
 
-    /** @param currency the one that its format shows; empty if there is none */
+    /**
+     * The type and text of one cell.
+     *
+     * @param currency the currency that the cell's number format displays; empty if there is none
+     */
     record Cell(CellKind kind, String text, String currency) {
         Cell(CellKind kind, String text) {
             this(kind, text, "");
@@ -46,12 +51,15 @@ public final class Sheet {
 
     private record CurrencyUse(int row, String currency) {}
 
-    /** For each column, its last amount with a currency, and the last one with another currency than that. */
+    /**
+     * Maps each column index to the column's last amount that has a currency. {@link #otherCurrency} has the last
+     * amount before it in a different currency.
+     */
     private final Map<Integer, CurrencyUse> lastCurrency = new HashMap<>();
 
     private final Map<Integer, CurrencyUse> otherCurrency = new HashMap<>();
 
-    /** The hidden rows that have a value. */
+    /** The 1-based numbers of the hidden rows that contain a value. */
     private final BitSet hiddenRows = new BitSet();
 
     private final BitSet hiddenColumns = new BitSet();
@@ -59,11 +67,14 @@ public final class Sheet {
 
     private final String name;
     private final Workbook.Limits limits;
-    private final Buffer packed = new Buffer();
-    private final Writer out = new OutputStreamWriter(new DeflaterOutputStream(packed), UTF_8);
+    private final Buffer compressed = new Buffer();
+    private final Writer out = new OutputStreamWriter(new DeflaterOutputStream(compressed), UTF_8);
     private final Buffer kinds = new Buffer();
 
-    /** For each row, the number of cells up to its end. */
+    /**
+     * The cumulative cell count, indexed by 1-based row number. Each element is the index in {@link #kinds} just after
+     * that row's last cell.
+     */
     private int[] ends = new int[64];
 
     private int rows = 1;
@@ -72,7 +83,7 @@ public final class Sheet {
     private int rowLength;
     private long length;
 
-    /** Bytes that are read without a copy. */
+    /** A byte buffer that exposes its backing array, so that it can be read without copying. */
     private static final class Buffer extends ByteArrayOutputStream {
         byte[] array() {
             return buf;
@@ -84,7 +95,7 @@ public final class Sheet {
         this.limits = limits;
     }
 
-    /** Adds a cell that is not empty. Rows count from 1, and columns from 0. */
+    /** Appends a non-empty cell. Cells must be added in row-major order. Rows count from 1, and columns from 0. */
     void add(int row, int column, Cell cell) throws IOException {
         XmlPart.require(row <= ROWS_MAX && column < COLUMNS_MAX, "a cell is outside of the sheet");
         XmlPart.require(row > rows || row == rows && column >= cells(row), "its cells are not in order");
@@ -105,7 +116,7 @@ public final class Sheet {
         kinds.write(Arrays.binarySearch(KINDS, cell.kind));
         ends[row] = kinds.size();
         if (!cell.currency.isEmpty()) {
-            // A sign without a locale fits that sign with any locale.
+            // A currency symbol without a locale is compatible with the same symbol in any locale.
             CurrencyUse before = lastCurrency.get(column);
             String currency =
                     before != null && before.currency.startsWith(cell.currency + " ") ? before.currency : cell.currency;
@@ -123,22 +134,25 @@ public final class Sheet {
             throw new UsageException("row " + row + " has more than " + Sizes.format(ROW_LENGTH_MAX));
         }
         limits.checkText(length + (long) rows * width);
-        limits.checkMemory(2L * (packed.size() + kinds.size()));
+        limits.checkMemory(2L * (compressed.size() + kinds.size()));
     }
 
-    /** Marks the row of the last cell as hidden. */
+    /** Marks the row of the most recently added cell as hidden. */
     void hideRow() {
         hiddenRows.set(rows);
     }
 
-    /** Marks columns as hidden. They count from 1, and include the last one. */
+    /** Marks the columns from {@code first} to {@code last}, inclusive and counted from 1, as hidden. */
     void hideColumns(int first, int last) {
         if (first >= 1 && first <= Math.min(last, COLUMNS_MAX)) {
             hiddenColumns.set(first - 1, Math.min(last, COLUMNS_MAX));
         }
     }
 
-    /** A warning about the hidden rows below a line, and the hidden columns; null if none has a value. */
+    /**
+     * Returns a warning that the import includes hidden rows or columns, or null if none of them has a value. Rows up
+     * to and including line {@code below} are ignored.
+     */
     public @Nullable String hidden(long below) {
         BitSet lines = (BitSet) hiddenRows.clone();
         lines.clear(0, (int) below + 1);
@@ -178,13 +192,16 @@ public final class Sheet {
         return name;
     }
 
-    /** The kind of a field of {@link #text}. */
+    /** Returns the type of a cell, given its 1-based line number and 0-based field index in {@link #text}. */
     public CellKind kind(long line, int field) {
         int column = firstColumn + field;
         return column < cells((int) line) ? KINDS[kinds.array()[ends[(int) line - 1] + column]] : CellKind.EMPTY;
     }
 
-    /** Names two cells of a field, below a line, whose formats show different currencies; null if there are none. */
+    /**
+     * Returns a message that names two rows whose cells in a column are formatted with different currencies, or null if
+     * there are none. Rows up to and including line {@code below} are ignored.
+     */
     public @Nullable String mixedCurrencies(long below, int field) {
         CurrencyUse other = otherCurrency.get(firstColumn + field);
         CurrencyUse last = lastCurrency.get(firstColumn + field);
@@ -194,11 +211,15 @@ public final class Sheet {
                         + last.currency;
     }
 
-    /** The text in UTF-8. Rows that are not empty have equally many fields. Empty columns at the left are dropped. */
-    @SuppressWarnings("JdkObsolete") // SequenceInputStream takes nothing else.
+    /**
+     * Returns the sheet as TSV in UTF-8. All non-empty rows have the same number of fields, and empty leading columns
+     * are omitted.
+     */
+    @SuppressWarnings("JdkObsolete") // SequenceInputStream requires an Enumeration.
     public InputStream text() {
-        InputStream unpacked = new InflaterInputStream(new ByteArrayInputStream(packed.array(), 0, packed.size()));
-        Iterator<String> lines = new BufferedReader(new InputStreamReader(unpacked, UTF_8))
+        InputStream decompressed =
+                new InflaterInputStream(new ByteArrayInputStream(compressed.array(), 0, compressed.size()));
+        Iterator<String> lines = new BufferedReader(new InputStreamReader(decompressed, UTF_8))
                 .lines()
                 .iterator();
         return new SequenceInputStream(new Enumeration<InputStream>() {

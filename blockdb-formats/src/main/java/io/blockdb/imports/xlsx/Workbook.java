@@ -29,13 +29,13 @@ import org.apache.commons.io.input.BoundedInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An Excel workbook: a zip archive of XML files. Its methods throw a {@link UsageException} if it is damaged, and fail
- * with {@link ErrorCode#TOO_LARGE} beyond its {@link Limits}.
+ * Reads an Excel workbook, which is a zip archive of XML files called parts. The methods throw a {@link UsageException}
+ * if the workbook is corrupt, and fail with {@link ErrorCode#TOO_LARGE} if it exceeds its {@link Limits}.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class Workbook implements Closeable {
-    /** What to do with a formula that was not calculated. */
+    /** The advice in error messages about formulas that have no calculated result. */
     public static final String RECALCULATE =
             "open the workbook in Excel or LibreOffice, recalculate it (Ctrl+Shift+F9 in LibreOffice), and save it";
 
@@ -46,12 +46,13 @@ public final class Workbook implements Closeable {
     private static final int SHEET_NAME_LENGTH_MAX = 255;
 
     /**
-     * What a workbook may take.
+     * The resource limits for reading a workbook.
      *
-     * @param inflated the bytes of the XML files that are read
-     * @param text the characters of the sheet, as CSV would have them
-     * @param memory the bytes of each of these: the file, its shared strings and formats, and the compressed sheet
-     * @param advice what to do with a larger one
+     * @param inflated the maximum total size of the XML files that are read, in bytes after decompression
+     * @param text the maximum size of the sheet, in characters of the equivalent CSV
+     * @param memory the maximum number of bytes for each of three things: the file itself, its shared strings and
+     *     formats, and the compressed sheet
+     * @param advice what the error message recommends for a workbook that exceeds a limit
      */
     public record Limits(long inflated, long text, long memory, String advice) {
         public static final Limits OF_SERVER =
@@ -87,7 +88,10 @@ public final class Workbook implements Closeable {
     private final Limits limits;
     private final Map<String, ZipArchiveEntry> parts = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
 
-    /** The part of each worksheet, by the id of its relationship and by its name. */
+    /**
+     * Maps each worksheet's relationship id to the path of its XML file in the archive. {@link #byName} maps sheet
+     * names to the same paths.
+     */
     private final Map<String, String> byId = new HashMap<>();
 
     private final Map<String, String> byName = new LinkedHashMap<>();
@@ -101,7 +105,7 @@ public final class Workbook implements Closeable {
     private boolean isWorkbook;
     private boolean from1904;
 
-    /** Whether the workbook says that the stored results of its formulas may be placeholders, or out of date. */
+    /** Whether the workbook declares that the stored results of its formulas may be placeholders or out of date. */
     private boolean uncalculated;
 
     private boolean hasFormulas;
@@ -110,7 +114,7 @@ public final class Workbook implements Closeable {
 
     private Workbook(byte[] file, Limits limits) {
         this.limits = limits;
-        keep(directoryMemory(file));
+        accountMemory(directoryMemory(file));
         try {
             this.zip = ZipFile.builder()
                     .setSeekableByteChannel(new SeekableInMemoryByteChannel(file))
@@ -123,7 +127,7 @@ public final class Workbook implements Closeable {
         Collections.list(zip.getEntries()).forEach(entry -> parts.put(resolve("", entry.getName()), entry));
     }
 
-    /** Reads the file, and the list of its sheets. */
+    /** Loads the whole file into memory, and parses its list of sheets. */
     public static Workbook open(InputStream in, Limits limits) throws IOException {
         byte[] file = in.readNBytes((int) limits.memory + 1);
         limits.checkMemory(file.length);
@@ -143,7 +147,7 @@ public final class Workbook implements Closeable {
             throw parts.containsKey("mimetype")
                     ? otherOfficeFile()
                     : parts.containsKey("[Content_Types].xml")
-                            ? damaged(ROOT_RELATIONSHIPS, "it is missing")
+                            ? corrupt(ROOT_RELATIONSHIPS, "it is missing")
                             : new UsageException("this is a zip archive: unpack it, then import the files in it");
         }
         String relationships = folder() + "_rels/" + main.substring(folder().length()) + ".rels";
@@ -157,7 +161,7 @@ public final class Workbook implements Closeable {
             throw otherOfficeFile();
         }
         if (!parts.containsKey(relationships)) {
-            throw damaged(relationships, "it is missing");
+            throw corrupt(relationships, "it is missing");
         }
     }
 
@@ -170,7 +174,10 @@ public final class Workbook implements Closeable {
         return main.substring(0, main.lastIndexOf('/') + 1);
     }
 
-    /** The name of the part that a path leads to from a folder. Some programs write backslashes. */
+    /**
+     * Resolves a path against a folder of the archive, and returns the normalised entry name. Backslashes count as
+     * separators, because some programs write them.
+     */
     private static String resolve(String folder, String path) {
         Deque<String> names = new ArrayDeque<>();
         for (String name : (path.matches("[/\\\\].*") ? path : folder + path).split("[/\\\\]", -1)) {
@@ -184,7 +191,8 @@ public final class Workbook implements Closeable {
     }
 
     /**
-     * The most memory that the archive's directory takes. An entry has an object for each 4 bytes of its extra fields.
+     * Returns an upper bound, in bytes, on the heap needed to parse the zip archive's central directory. The zip
+     * library may allocate an object for every 4 bytes of an entry's extra fields.
      */
     private static long directoryMemory(byte[] file) {
         long bytes = 0;
@@ -200,22 +208,25 @@ public final class Workbook implements Closeable {
         return (file[at] & 0xff) | (file[at + 1] & 0xff) << 8;
     }
 
-    private void keep(long bytes) {
+    private void accountMemory(long bytes) {
         memory += bytes;
         limits.checkMemory(memory);
     }
 
-    private String kept(String text) {
-        keep(STRING_BYTES + 2L * text.length());
+    private String accountString(String text) {
+        accountMemory(STRING_BYTES + 2L * text.length());
         return text;
     }
 
-    /** Hands each element of a part to a reader. The part is inflated no further than to the size that it declares. */
+    /**
+     * Parses one XML file of the archive, passes each element to the reader, and verifies the file's CRC. To guard
+     * against zip bombs, the file is inflated only up to its declared size.
+     */
     private void parse(String name, ElementReader reader) {
         ZipArchiveEntry entry = parts.get(name);
         if (entry == null
                 || (entry.getMethod() != ZipArchiveEntry.DEFLATED && entry.getMethod() != ZipArchiveEntry.STORED)) {
-            throw damaged(name, "it is missing, or compressed by an unknown method");
+            throw corrupt(name, "it is missing, or compressed by an unknown method");
         }
         inflated += Math.min(entry.getSize(), limits.inflated + 1);
         limits.check(inflated, limits.inflated, "inflates to more than %s");
@@ -230,14 +241,14 @@ public final class Workbook implements Closeable {
             }
             XmlPart.require(in.getChecksum().getValue() == entry.getCrc(), "its checksum is wrong");
         } catch (NumberFormatException e) {
-            throw damaged(name, "a number is malformed");
+            throw corrupt(name, "a number is malformed");
         } catch (IOException | XMLStreamException | IllegalArgumentException | MissingResourceException e) {
-            // The JDK lacks the messages for some errors in a DTD.
-            throw damaged(name, String.valueOf(e.getMessage()).replace('\n', ' '));
+            // The JDK throws MissingResourceException for some DTD errors, because it lacks their messages.
+            throw corrupt(name, String.valueOf(e.getMessage()).replace('\n', ' '));
         }
     }
 
-    private static UsageException damaged(String part, String problem) {
+    private static UsageException corrupt(String part, String problem) {
         return new UsageException("the workbook is corrupt in " + part + " (" + problem
                 + "): get the file again, or open it and save it");
     }
@@ -246,8 +257,8 @@ public final class Workbook implements Closeable {
         String type = xml.attribute("Type");
         String part = resolve(folder(), xml.attribute("Target"));
         if (type.endsWith("/worksheet")) {
-            keep(ENTRY_BYTES);
-            byId.put(kept(xml.attribute("Id")), kept(part));
+            accountMemory(ENTRY_BYTES);
+            byId.put(accountString(xml.attribute("Id")), accountString(part));
         } else if (type.endsWith("/sharedStrings") && parts.containsKey(part)) {
             stringsPart = part;
         } else if (type.endsWith("/styles")) {
@@ -274,22 +285,23 @@ public final class Workbook implements Closeable {
         }
     }
 
-    /** The names of the sheets that are not hidden. */
+    /** Returns the names of the sheets that are not hidden. */
     public List<String> sheets() {
         return List.copyOf(visible);
     }
 
     /**
-     * Reads a sheet. Called once.
+     * Reads one sheet. This method may be called only once.
      *
-     * @param wanted its name, or its number from 1; null: the only one
+     * @param wanted the sheet's name, or its 1-based position among the visible sheets; null if there is only one
+     *     visible sheet
      */
     public Sheet read(@Nullable String wanted) throws IOException {
         Map.Entry<String, String> chosen = choose(wanted);
         if (stringsPart != null) {
             parse(stringsPart, xml -> {
                 if (xml.is("si")) {
-                    strings.add(kept(xml.richText()));
+                    strings.add(accountString(xml.richText()));
                 }
             });
         }
@@ -307,7 +319,8 @@ public final class Workbook implements Closeable {
                         && xml.attribute("fullCalcOnLoad").matches("1|true")
                         && hasFormulas
                         && !uncalculated) {
-                    throw uncalculatedSheet(); // This mark follows the cells, which have been taken already.
+                    throw uncalculatedSheet(); // This flag comes after the cells, whose stale results were already
+                    // used.
                 }
             });
         } finally {
@@ -345,10 +358,10 @@ public final class Workbook implements Closeable {
         }
         for (int list = xml.depth(); xml.nextIn(list); ) {
             int id = number(xml.attribute("numFmtId"), 0);
-            keep(2 * STRING_BYTES);
+            accountMemory(2 * STRING_BYTES);
             if (xml.is("numFmt")) {
-                keep(ENTRY_BYTES);
-                formats.put(id, CellFormat.of(kept(xml.attribute("formatCode"))));
+                accountMemory(ENTRY_BYTES);
+                formats.put(id, CellFormat.of(accountString(xml.attribute("formatCode"))));
             } else if (xml.is("xf")) {
                 styles.add(formats.computeIfAbsent(id, CellFormat::builtIn));
             }
@@ -359,7 +372,10 @@ public final class Workbook implements Closeable {
         return text.isEmpty() ? ifEmpty : Integer.parseInt(text.strip());
     }
 
-    /** A row or a cell without an address follows the one before it. */
+    /**
+     * Reads the cells of a {@code sheetData} element into the sheet. A row or cell without an explicit address directly
+     * follows the previous one.
+     */
     private void readRows(XmlPart xml, Sheet sheet) throws IOException, XMLStreamException {
         int row = 0;
         int column = -1;
@@ -412,7 +428,7 @@ public final class Workbook implements Closeable {
         }
         if (value == null || (value.isEmpty() && !type.equals("str")) || (formula != null && uncalculated)) {
             if (fillsOthers) {
-                throw uncalculatedSheet(); // The other cells of its result look like plain or empty ones.
+                throw uncalculatedSheet(); // The formula's other result cells would pass for plain or empty ones.
             }
             return formula == null
                     ? new Sheet.Cell(CellKind.EMPTY, "")

@@ -16,17 +16,19 @@ import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
 
 /**
- * One XML file of a workbook, element by element. It limits all that the parser keeps: a token, the depth and the
- * names.
+ * A pull parser for one XML file of a workbook. It bounds everything that the underlying parser keeps in memory: the
+ * token length, the nesting depth and the number of distinct names.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 final class XmlPart {
     private static final int TOKEN_LENGTH_MAX = 512 << 10;
     private static final int DEPTH_MAX = 64;
     private static final int NAMES_MAX = 1000;
 
-    /** How a workbook writes a character that XML forbids. */
+    /**
+     * Matches the escape sequence, such as {@code _x000B_}, with which a workbook encodes a character that XML forbids.
+     */
     private static final Pattern ESCAPE = Pattern.compile("_x(\\p{XDigit}{4})_");
 
     private final XMLStreamReader xml;
@@ -38,13 +40,13 @@ final class XmlPart {
         XMLInputFactory factory = XMLInputFactory.newDefaultFactory();
         factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
         factory.setProperty(XMLInputFactory.IS_NAMESPACE_AWARE, false);
-        // Without a DTD these limits would only count each &amp; of the cells.
+        // Disable the JDK's entity limits. Without a DTD, they would only count harmless escapes such as &amp;.
         factory.setProperty("jdk.xml.maxGeneralEntitySizeLimit", "0");
         factory.setProperty("jdk.xml.totalEntitySizeLimit", "0");
         this.xml = factory.createXMLStreamReader(new LimitedReader(new InputStreamReader(in, UTF_8.newDecoder())));
     }
 
-    /** Ends a token that is too long, and drops a byte-order mark. */
+    /** A reader that fails if one XML token exceeds the maximum length, and that removes a leading byte-order mark. */
     private final class LimitedReader extends FilterReader {
         private boolean begun;
 
@@ -65,7 +67,11 @@ final class XmlPart {
         }
     }
 
-    /** @throws IllegalArgumentException with the problem, unless the workbook is valid */
+    /**
+     * Checks a condition that holds in any valid workbook.
+     *
+     * @throws IllegalArgumentException with {@code problem} as its message, if the condition is false
+     */
     static void require(boolean valid, String problem) {
         if (!valid) {
             throw new IllegalArgumentException(problem);
@@ -89,12 +95,15 @@ final class XmlPart {
         require(depth <= DEPTH_MAX && names.size() <= NAMES_MAX, "its XML is too deep or has too many names");
     }
 
-    /** The number of open elements. */
+    /** Returns the current nesting depth, which is 1 at the root element. */
     int depth() {
         return depth;
     }
 
-    /** Goes to the next element inside the one that has this depth; false at the end of that. 0 is the whole file. */
+    /**
+     * Advances to the next descendant of the open element at depth {@code parent}, where 0 means the whole file.
+     * Returns false at the end of that element.
+     */
     boolean nextIn(int parent) throws XMLStreamException {
         while (xml.hasNext() && depth >= parent) {
             advance();
@@ -105,13 +114,16 @@ final class XmlPart {
         return false;
     }
 
-    /** Whether the element has this name, with any prefix. */
+    /** Returns whether the current element has the given name, ignoring any namespace prefix. */
     boolean is(String name) {
         String found = xml.getLocalName();
         return found.substring(found.indexOf(':') + 1).equals(name);
     }
 
-    /** An attribute with any prefix; empty if it is missing. */
+    /**
+     * Returns the value of an attribute of the current element, ignoring any namespace prefix, or an empty string if
+     * the attribute is missing.
+     */
     String attribute(String name) {
         for (int i = 0; i < xml.getAttributeCount(); i++) {
             if (xml.getAttributeLocalName(i).equals(name) && !"xmlns".equals(xml.getAttributePrefix(i))) {
@@ -121,7 +133,7 @@ final class XmlPart {
         return "";
     }
 
-    /** Reads the text of the element. */
+    /** Consumes the current element, and returns its text with escape sequences decoded. */
     String text() throws XMLStreamException {
         StringBuilder text = new StringBuilder();
         for (int own = depth; depth >= own; advance()) {
@@ -132,7 +144,10 @@ final class XmlPart {
                         escape -> Matcher.quoteReplacement(Character.toString(Integer.parseInt(escape.group(1), 16))));
     }
 
-    /** Reads a string that may have parts in several fonts. It leaves out the hints for pronunciation. */
+    /**
+     * Consumes a rich text element, and returns the concatenated text of its formatting runs. Phonetic hints are
+     * omitted.
+     */
     String richText() throws XMLStreamException {
         StringBuilder text = new StringBuilder();
         for (int own = depth; nextIn(own); ) {

@@ -8,28 +8,31 @@ import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.persister.collection.CollectionPersister;
 
 /**
- * The rows that Hibernate is about to write for one collection. It asks the collection the same questions as
- * Hibernate's actions do. A <i>member</i> is an index or an element, as {@link CollectionTable#isByIndex} says.
+ * Predicts which rows Hibernate is about to write when it flushes one collection. The prediction uses the same methods
+ * of the collection as Hibernate's own flush actions. A <i>member</i> identifies one row of the collection: it is an
+ * index or map key if {@link CollectionTable#isByIndex} is true, and otherwise an element.
  *
- * @param changed the members whose rows are updated or deleted
- * @param inserted the members that get a row, or whose row gets new values
+ * @param changed the members whose rows will be updated or deleted
+ * @param inserted the members whose rows will be inserted, or updated to new values
  */
 record CollectionWrite(Extent extent, List<Object> changed, List<Object> inserted) {
     static final CollectionWrite ANY = new CollectionWrite(Extent.ANY, List.of(), List.of());
 
-    /** Which of the owner's existing rows are written. */
+    /** Specifies which existing rows of the collection the flush updates or deletes. */
     enum Extent {
-        /** Those of the changed members. */
+        /** Only the rows of the members listed in {@code changed} are affected. */
         LISTED,
-        /** Any of them may be. */
+        /** Any of the collection's existing rows may be affected, and it is not known which. */
         ANY,
-        /** All of them. */
+        /** All existing rows of the collection's owner are removed. */
         ALL
     }
 
     /**
-     * @param wasEmpty whether the collection had no element when it was loaded or last flushed
-     * @param filtered whether a filter hides some of its rows
+     * A Hibernate collection, and the session state that determines how it is flushed.
+     *
+     * @param wasEmpty whether the collection was empty when it was loaded or last flushed
+     * @param filtered whether an enabled Hibernate filter may hide some of the collection's rows
      */
     record State(PersistentCollection<?> collection, boolean wasEmpty, boolean filtered) {}
 
@@ -75,7 +78,8 @@ record CollectionWrite(Extent extent, List<Object> changed, List<Object> inserte
         if (!collection.wasInitialized()) {
             return of(table, Extent.LISTED, List.of(), List.of());
         }
-        // The inverse side of an association writes the position of each element.
+        // Hibernate rewrites an emptied or recreated collection in full. The inverse side of an association also writes
+        // every element, to set its position.
         if ((collection.empty() && !state.filtered) || collection.needsRecreate(persister) || persister.isInverse()) {
             return withAllMembers(table, collection, removed(table, state));
         }
@@ -104,11 +108,17 @@ record CollectionWrite(Extent extent, List<Object> changed, List<Object> inserte
         return members;
     }
 
-    private static Object member(CollectionTable table, PersistentCollection<?> collection, Object entry, int place) {
-        return table.isByIndex() ? collection.getIndex(entry, place, table.collection()) : collection.getElement(entry);
+    private static Object member(
+            CollectionTable table, PersistentCollection<?> collection, Object entry, int position) {
+        return table.isByIndex()
+                ? collection.getIndex(entry, position, table.collection())
+                : collection.getElement(entry);
     }
 
-    /** The row of an entity exists before it joins an association, so that is a change too. */
+    /**
+     * Creates the prediction from the changed and added members. In a one-to-many association, added members count as
+     * changed, because adding an entity updates its existing row.
+     */
     private static CollectionWrite of(CollectionTable table, Extent extent, List<Object> changed, List<Object> added) {
         if (table.elements() == null) {
             return new CollectionWrite(extent, changed, added);

@@ -5,8 +5,8 @@ import org.hibernate.engine.spi.SharedSessionContractImplementor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gets the session of an event. The method for that has changed its return type in Hibernate 7, so no direct call suits
- * both versions.
+ * Obtains the session of a Hibernate event by reflection. The return type of {@code getSession()} differs between
+ * Hibernate 6 and 7, so no compiled call works with both.
  */
 final class EventSessions {
     private static final ClassValue<Method> GETTERS = new ClassValue<>() {
@@ -22,7 +22,10 @@ final class EventSessions {
 
     private EventSessions() {}
 
-    /** Null for a stateless session: always in Hibernate 6, and for collections in Hibernate 7. */
+    /**
+     * Returns the session that fired the event, or null if the event has none. That happens with a stateless session:
+     * for all events in Hibernate 6, and for collection events in Hibernate 7.
+     */
     static @Nullable SharedSessionContractImplementor of(Object event) {
         try {
             return (SharedSessionContractImplementor)

@@ -16,9 +16,9 @@ import org.hibernate.event.spi.EventType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects one session factory with an outbox.
+ * Installs the event listeners that record the writes of one Hibernate session factory in an outbox.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 public final class Recorder {
     private final RowOutbox outbox;
@@ -31,12 +31,15 @@ public final class Recorder {
         this.choice = choice;
     }
 
-    /** Empty until the factory is built. */
+    /** Returns the recorded tables, or an empty optional until the session factory has been built. */
     public Optional<List<RecordedTable>> tables() {
         return Optional.ofNullable(tables);
     }
 
-    /** The mapping is complete only at the end of the factory's constructor. Nobody else has the factory by then. */
+    /**
+     * Arranges for the listeners to be installed at the end of the factory's constructor, when its mapping is complete.
+     * The application cannot use the factory before then, so no write is missed.
+     */
     void attach(Metadata metadata, SessionFactoryImplementor factory) {
         if (attached.getAndSet(true)) {
             throw new IllegalStateException(

@@ -2,10 +2,10 @@ package io.blockdb.hibernate.events;
 
 import io.blockdb.hibernate.sql.Queries;
 
-/** The connection of a session's transaction. */
+/** Provides access to the JDBC connection of a Hibernate session's current transaction. */
 interface SessionQueries {
     Queries queries();
 
-    /** Sends the statements that Hibernate has kept for a JDBC batch, so that a query sees their rows. */
+    /** Executes Hibernate's pending JDBC batch, so that later queries see the rows that it writes. */
     void sendBatch();
 }

@@ -8,14 +8,15 @@ import org.hibernate.integrator.spi.Integrator;
 import org.hibernate.service.spi.SessionFactoryServiceRegistry;
 
 /**
- * Hibernate finds this class on the class path, and calls it while it builds any session factory. So the listeners are
- * there before anybody can write. It does nothing unless the factory's settings have a {@link Recorder}.
+ * The hook that attaches a {@link Recorder} to a session factory. Hibernate discovers this class on the class path, and
+ * calls it while building every session factory, so the listeners are installed before the first write. It does nothing
+ * unless the factory's settings contain a recorder.
  */
 public final class SettingIntegrator implements Integrator {
-    /** The name of that setting. */
+    /** The name of the Hibernate setting whose value is the {@link Recorder} to attach. */
     public static final String SETTING = "blockdb.recorder";
 
-    /** Called by Hibernate. */
+    /** Creates the integrator. Hibernate calls this constructor through the service loader. */
     public SettingIntegrator() {}
 
     @Override
@@ -26,7 +27,10 @@ public final class SettingIntegrator implements Integrator {
         }
     }
 
-    /** Hibernate 6 has no default for it. The listeners end with their factory. */
+    /**
+     * Does nothing, because the listeners are discarded with their factory. The method is needed because it has no
+     * default implementation in Hibernate 6.
+     */
     @Override
     public void disintegrate(SessionFactoryImplementor factory, SessionFactoryServiceRegistry registry) {}
 }

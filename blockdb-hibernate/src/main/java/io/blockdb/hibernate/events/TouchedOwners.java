@@ -20,31 +20,44 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of a collection's table that a transaction writes, if each owner has one record. The caller locks the owner,
- * which keeps other sessions away. It does not stop an insert in SQL, so the rows are also counted.
+ * Tracks one transaction's writes to a collection table without a usable primary key, in which all rows of an owning
+ * entity form a single ledger record.
+ *
+ * <p>The caller locks the owner's row, which excludes other Hibernate sessions. That lock does not block inserts by
+ * plain SQL, so this class detects those by comparing the number of new rows with the number that Hibernate has
+ * written.
  */
 final class TouchedOwners {
     private final RecordedTable table;
     private final SessionQueries session;
     private final Map<Selector, OwnerRows> existing = new LinkedHashMap<>();
 
-    /** The owners that the transaction has inserted. Nobody else can see them. */
-    private final Set<Selector> added = new LinkedHashSet<>();
+    /**
+     * The owning entities that this transaction has inserted. Their collection rows need no lock, because no other
+     * transaction can see those entities yet.
+     */
+    private final Set<Selector> insertedOwners = new LinkedHashSet<>();
 
-    /** What is known of one owner's rows. */
+    /** The state of one owning entity's collection rows during the transaction. */
     private final class OwnerRows {
         private final Selector owner;
 
         /**
-         * The rows that the transaction saw before its first write, perhaps in an old snapshot. Null if it has locked
-         * them at once.
+         * The rows from an unlocked read before the transaction's first write, which may come from a stale snapshot.
+         * Null if the rows were locked before that write.
          */
-        private @Nullable List<Row> seen;
+        private @Nullable List<Row> unlockedRows;
 
-        /** The rows without the transaction's writes. Null until they are locked. */
+        /**
+         * The owner's rows as read under the lock, excluding the transaction's own writes. Null until the rows are
+         * locked.
+         */
         private @Nullable List<Row> before;
 
-        /** Whether Hibernate has deleted all rows, and how many it has inserted or updated since. */
+        /**
+         * Whether Hibernate has deleted all of the owner's rows in this transaction. If so, {@link #written} counts
+         * only the rows inserted or updated since then.
+         */
         private boolean emptied;
 
         private int written;
@@ -54,14 +67,15 @@ final class TouchedOwners {
         }
 
         /**
-         * While Hibernate only inserts, the lock is put off. InnoDB would lock the space between two owners' rows, and
-         * two transactions that both insert there would deadlock.
+         * Reads the owner's rows before Hibernate writes them, and locks them unless the write only inserts. For
+         * inserts, locking is deferred: InnoDB would take a gap lock between two owners' rows, and two transactions
+         * that both insert into that gap would deadlock.
          */
         void beforeWrite(CollectionWrite write) throws SQLException {
             if (before == null && !write.onlyInserts()) {
                 lock();
-            } else if (before == null && seen == null) {
-                seen = read(List.of(owner), Lock.NONE);
+            } else if (before == null && unlockedRows == null) {
+                unlockedRows = read(List.of(owner), Lock.NONE);
             }
             if (write.extent() == CollectionWrite.Extent.ALL) {
                 emptied = true;
@@ -70,12 +84,15 @@ final class TouchedOwners {
             written += write.inserted().size();
         }
 
-        /** Returns the present rows. */
+        /**
+         * Locks the owner's rows, and derives their state before the transaction by removing the transaction's own
+         * inserts. Returns the current rows.
+         */
         private List<Row> lock() throws SQLException {
             List<Row> own = List.of();
-            if (seen != null) {
+            if (unlockedRows != null) {
                 session.sendBatch();
-                own = without(read(List.of(owner), Lock.NONE), seen);
+                own = without(read(List.of(owner), Lock.NONE), unlockedRows);
             }
             List<Row> present = read(List.of(owner), Lock.WAIT);
             before = without(present, own);
@@ -106,19 +123,23 @@ final class TouchedOwners {
         this.session = session;
     }
 
-    /** @param isNew whether the transaction has inserted the owner */
+    /**
+     * Registers a write to an owner's collection, before Hibernate executes it.
+     *
+     * @param isNew whether this transaction has inserted the owning entity
+     */
     void beforeWrite(Selector owner, boolean isNew, CollectionWrite write) throws SQLException {
         if (isNew && !existing.containsKey(owner)) {
-            added.add(owner);
+            insertedOwners.add(owner);
         } else {
             existing.computeIfAbsent(owner, OwnerRows::new).beforeWrite(write);
         }
     }
 
-    /** Reads the rows again, and returns the records that differ. */
+    /** Reads the written collections again, and returns a change for each record that the transaction has modified. */
     List<RowChange> changes() throws SQLException {
         List<RowChange> changes = new ArrayList<>();
-        records(read(added, Lock.NONE))
+        records(read(insertedOwners, Lock.NONE))
                 .forEach((key, row) -> changes.add(RowChange.of(table.recordKey(key), null, row.json())));
         for (OwnerRows rows : existing.values()) {
             rows.addChanges(changes);
@@ -135,13 +156,15 @@ final class TouchedOwners {
         return table.reader(session.queries()).records(rows);
     }
 
-    /** Equal rows count one by one. */
-    private static List<Row> without(List<Row> all, List<Row> some) {
-        Map<Row, Integer> left = new HashMap<>();
-        some.forEach(row -> left.merge(row, 1, Integer::sum));
+    /**
+     * Returns the multiset difference of two lists: each row in {@code removed} cancels one equal row in {@code all}.
+     */
+    private static List<Row> without(List<Row> all, List<Row> removed) {
+        Map<Row, Integer> remainingCounts = new HashMap<>();
+        removed.forEach(row -> remainingCounts.merge(row, 1, Integer::sum));
         List<Row> rest = new ArrayList<>();
         for (Row row : all) {
-            if (left.merge(row, -1, Integer::sum) < 0) {
+            if (remainingCounts.merge(row, -1, Integer::sum) < 0) {
                 rest.add(row);
             }
         }

@@ -19,29 +19,38 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** The rows of one table that a transaction writes, if each has its own record. */
+/**
+ * Tracks one transaction's writes to a table in which each SQL row is a ledger record of its own. It locks and reads
+ * each existing row before its first change, and reads the row again before the commit.
+ */
 final class TouchedRows {
     private final RecordedTable table;
     private final SessionQueries session;
 
-    /** The first reading of each record; empty if the transaction has inserted the row. */
+    /**
+     * Maps each record key to the row's column hashes before the transaction changed it. The optional is empty if the
+     * transaction has inserted the row.
+     */
     private final Map<String, Optional<ColumnHashes>> before = new LinkedHashMap<>();
 
     /**
-     * What the last reading selects: only rows that the transaction has locked or inserts, so that it finds nobody
-     * else's.
+     * The selectors for the final read before the commit. They cover only rows that this transaction has locked or
+     * inserts, so that the read cannot pick up another transaction's changes.
      */
     private final Set<Selector> touched = new LinkedHashSet<>();
 
     private final Set<Selector> inserted = new HashSet<>();
 
     /**
-     * Rows of a secondary table that were absent, and were therefore not locked. The last reading finds them if they
-     * were written.
+     * The rows of a secondary table that did not exist before the write, and were therefore not locked. The final read
+     * before the commit finds those that were inserted.
      */
     private final Set<Selector> unlocked = new LinkedHashSet<>();
 
-    /** The inserted rows that are not in {@link #before} yet. Only a reading tells their keys. */
+    /**
+     * The inserted rows that have no entry in {@link #before} yet, because their record keys are known only after they
+     * are read from the database.
+     */
     private final List<Selector> unread = new ArrayList<>();
 
     TouchedRows(RecordedTable table, SessionQueries session) {
@@ -49,7 +58,10 @@ final class TouchedRows {
         this.session = session;
     }
 
-    /** Notes rows that the transaction inserts. */
+    /**
+     * Registers rows that the transaction inserts. They have no previous state, so they are neither locked nor read
+     * now.
+     */
     void inserted(List<Selector> rows) {
         for (Selector row : rows) {
             if (touched.add(row)) {
@@ -60,8 +72,8 @@ final class TouchedRows {
     }
 
     /**
-     * Locks and reads the row of an entity. If there is none, the write may insert it. Returns whether it is such a new
-     * row.
+     * Locks and reads an entity's row before its first write. If the row does not exist, it is registered as inserted,
+     * because the write may create it. Returns whether the row is new in this transaction.
      */
     boolean lockOrExpect(Selector row) throws SQLException {
         if (!touched.contains(row)) {
@@ -74,9 +86,9 @@ final class TouchedRows {
     }
 
     /**
-     * The same for the row of a secondary table, which an entity may lack. InnoDB would lock the space in which an
-     * absent row belongs, and two transactions that then insert their own rows there would deadlock. The caller has
-     * locked the entity's first row.
+     * Locks and reads an entity's row in a secondary table, where the row may not exist. The caller must already have
+     * locked the entity's primary row. In InnoDB, an absent row is left unlocked: locking it would take a gap lock, and
+     * two transactions that then insert into that gap would deadlock.
      */
     void lockSecondary(Selector row) throws SQLException {
         if (touched.contains(row) || unlocked.contains(row)) {
@@ -89,28 +101,37 @@ final class TouchedRows {
         }
     }
 
-    /** Locks and reads those of some rows that exist. */
+    /**
+     * Locks and reads the selected rows that the transaction has not touched yet. Selectors that match no row are
+     * ignored.
+     */
     void lock(List<Selector> rows) throws SQLException {
         List<Selector> others =
                 rows.stream().filter(row -> !touched.contains(row)).toList();
         if (!others.isEmpty()) {
-            keep(readFirst(others, false));
+            markTouched(readFirst(others, false));
         }
     }
 
-    /** Locks and reads all rows of a collection's owner. */
+    /** Locks and reads all rows of the collection that belongs to the given owning entity. */
     void lockAll(Selector owner) throws SQLException {
-        keep(readFirst(List.of(owner), true));
+        markTouched(readFirst(List.of(owner), true));
     }
 
-    private void keep(Collection<Row> locked) throws SQLException {
+    private void markTouched(Collection<Row> locked) throws SQLException {
         TableReader reader = table.reader(session.queries());
         locked.forEach(row -> touched.add(reader.selector(row.key())));
     }
 
-    /** @param many whether a selector can find several rows */
+    /**
+     * Locks and reads the selected rows, and returns them. The first read of each row is saved as its state before the
+     * transaction.
+     *
+     * @param many whether a selector can match several rows
+     */
     private Collection<Row> readFirst(List<Selector> rows, boolean many) throws SQLException {
-        // Another selector can find a row that this transaction has inserted, by its owner or by an id in another case.
+        // First resolve the keys of this transaction's own inserts, so that they are not mistaken for existing rows. A
+        // different selector can match them, by their owner or by an id in another letter case.
         if (!unread.isEmpty()) {
             session.sendBatch();
             read(unread, Lock.NONE).keySet().forEach(key -> before.putIfAbsent(key, Optional.empty()));
@@ -118,8 +139,8 @@ final class TouchedRows {
         }
         Map<String, Row> found = read(rows, Lock.WAIT);
         if (many || found.size() < rows.size()) {
-            // A query that has waited for a lock misses the rows that were inserted meanwhile. The write would hit
-            // them.
+            // Repeat the query. If it had to wait for a lock, it missed the rows that were inserted meanwhile, which
+            // Hibernate's write would still affect.
             found = read(rows, Lock.WAIT);
         }
         found.forEach((key, row) -> before.putIfAbsent(key, Optional.of(row.hashes())));
@@ -132,7 +153,10 @@ final class TouchedRows {
         return reader.records(reader.read(queries, rows, lock));
     }
 
-    /** Reads the rows again, and returns those that differ. */
+    /**
+     * Reads the touched rows again, and returns a change for each row that the transaction has inserted, modified or
+     * deleted.
+     */
     List<RowChange> changes() throws SQLException {
         Map<String, Row> after = read(touched, Lock.HELD);
         read(unlocked, Lock.NONE).forEach(after::putIfAbsent);

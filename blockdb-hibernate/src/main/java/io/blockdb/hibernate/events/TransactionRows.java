@@ -19,10 +19,11 @@ import org.hibernate.resource.transaction.spi.TransactionObserver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The recorded rows that the present transaction of a session has written. Hibernate calls an observer after its last
- * flush and after all synchronizations, so the outbox row is the last thing before the commit.
+ * Collects the recorded rows that a session's current transaction writes, and adds their changes to the outbox before
+ * the commit. Hibernate calls a transaction observer after its last flush and after all synchronisations, so the outbox
+ * insert is the transaction's last statement.
  *
- * <p>Threading: that of the session.
+ * <p>Confined to the thread that uses the session.
  */
 final class TransactionRows implements TransactionObserver, SessionQueries {
     private static final Author SEVERAL = Author.onBehalfOf(JointAuthors.SEVERAL_USERS, null);
@@ -31,7 +32,10 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
     private final Map<RecordedTable, TouchedRows> rows = new LinkedHashMap<>();
     private final Map<RecordedTable, TouchedOwners> owners = new LinkedHashMap<>();
 
-    /** Both are null until the transaction writes. */
+    /**
+     * The session that made the latest recorded write. This field and {@link #author} are null until the transaction
+     * makes such a write.
+     */
     private @Nullable SharedSessionContractImplementor session;
 
     private @Nullable Author author;
@@ -40,7 +44,10 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
         this.outbox = outbox;
     }
 
-    /** Notes who makes the next write. By the time of the commit, another user or none may be logged in. */
+    /**
+     * Captures the session and the current user before a write, because another user or none may be logged in by the
+     * time of the commit. A transaction with writes by different users is attributed to "several users".
+     */
     void enter(SharedSessionContractImplementor writer) {
         Author present = outbox.author();
         author = author == null || author.equals(present) ? present : SEVERAL;
@@ -75,7 +82,10 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
         jdbc().executeBatch();
     }
 
-    /** The application gets the exception that the write itself would have caused, for example after a deadlock. */
+    /**
+     * Converts an SQL error to Hibernate's exception type. The application then gets the same exception as if its own
+     * write had failed, for example after a deadlock.
+     */
     JDBCException failure(String what, SQLException cause) {
         return Objects.requireNonNull(session)
                 .getJdbcServices()

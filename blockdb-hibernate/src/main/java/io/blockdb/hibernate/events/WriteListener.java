@@ -39,9 +39,10 @@ import org.hibernate.persister.entity.EntityPersister;
 import org.hibernate.resource.transaction.spi.TransactionCoordinator;
 
 /**
- * Tells each transaction which recorded rows Hibernate writes. It vetoes nothing.
+ * Listens to Hibernate's entity and collection events, and registers the affected rows of recorded tables with the
+ * transaction's {@link TransactionRows}. It never vetoes a write.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 final class WriteListener
         implements PostInsertEventListener,
@@ -58,8 +59,9 @@ final class WriteListener
     private final Set<String> warned = ConcurrentHashMap.newKeySet();
 
     /**
-     * Sessions that share a connection share a coordinator. It holds its observer, so nothing outlives an abandoned
-     * session.
+     * The row tracker of each transaction coordinator, which is shared by sessions that share a connection. Keys and
+     * values are weak references. The coordinator keeps its tracker alive as an observer, so an abandoned session leaks
+     * nothing.
      */
     private final Map<TransactionCoordinator, WeakReference<TransactionRows>> transactions =
             Collections.synchronizedMap(new WeakHashMap<>());
@@ -132,7 +134,7 @@ final class WriteListener
             inTransaction(event, name, step);
         }
         if (!mapping.ownedBy(name).isEmpty() && EventSessions.of(event) instanceof StatelessSession) {
-            warnOfUnseen("the collections of " + name, "a stateless session");
+            warnOfUnrecorded("the collections of " + name, "a stateless session");
         }
     }
 
@@ -152,7 +154,8 @@ final class WriteListener
             onCollection(event, false, CollectionWrite::ofRemove);
             return;
         }
-        // For a detached owner, the event does not say which of its collections is meant.
+        // If the owner is detached, the event does not identify the collection, so assume that any of the owner's
+        // collections changes.
         String entity = event.getAffectedOwnerEntityName();
         Object owner = event.getAffectedOwnerIdOrNull();
         if (owner != null && !mapping.ownedBy(entity).isEmpty()) {
@@ -164,21 +167,27 @@ final class WriteListener
         }
     }
 
-    /** @param isNew whether the collection gets its role with this flush */
+    /**
+     * Registers the rows that Hibernate is about to write for a collection event.
+     *
+     * @param isNew whether this flush creates the collection, so that it has a current persister but no loaded one
+     * @param plan predicts the written rows for this kind of event
+     */
     private void onCollection(
             AbstractCollectionEvent event,
             boolean isNew,
             BiFunction<CollectionTable, CollectionWrite.State, CollectionWrite> plan) {
-        SharedSessionContractImplementor source = EventSessions.of(event);
-        if (source == null) {
+        SharedSessionContractImplementor eventSession = EventSessions.of(event);
+        if (eventSession == null) {
             return;
         }
         PersistentCollection<?> collection = event.getCollection();
-        CollectionEntry entry = source.getPersistenceContextInternal().getCollectionEntry(collection);
+        CollectionEntry entry = eventSession.getPersistenceContextInternal().getCollectionEntry(collection);
         CollectionPersister persister =
                 entry == null ? null : isNew ? entry.getCurrentPersister() : entry.getLoadedPersister();
         if (entry == null || persister == null) {
-            warnOfUnseen("a collection of " + event.getAffectedOwnerEntityName(), "a session that has forgotten it");
+            warnOfUnrecorded(
+                    "a collection of " + event.getAffectedOwnerEntityName(), "a session that has forgotten it");
             return;
         }
         for (CollectionTable table : mapping.ofCollection(persister.getRole())) {
@@ -189,7 +198,7 @@ final class WriteListener
                     new CollectionWrite.State(
                             collection,
                             !isNew && entry.isSnapshotEmpty(collection),
-                            persister.isAffectedByEnabledFilters(source)));
+                            persister.isAffectedByEnabledFilters(eventSession)));
             if (!write.isEmpty()) {
                 String entity = event.getAffectedOwnerEntityName();
                 inTransaction(
@@ -209,8 +218,8 @@ final class WriteListener
             CollectionWrite write)
             throws SQLException {
         if (rows.isByOwner(table.table())) {
-            // Without the owner's object, an event names the class that declares the collection, which may have no
-            // table.
+            // Lock the owner's primary row, if its entity has a recorded table. An event without the owner object names
+            // the class that declares the collection, which may have no table.
             boolean isNew = false;
             for (EntityTable ofOwner :
                     mapping.ofEntity(entity).stream().limit(1).toList()) {
@@ -234,16 +243,16 @@ final class WriteListener
     private void inTransaction(Object event, String subject, Step step) {
         SharedSessionContractImplementor session = EventSessions.of(event);
         if (session == null) {
-            warnOfUnseen(subject, "a stateless session of Hibernate 6");
+            warnOfUnrecorded(subject, "a stateless session of Hibernate 6");
         } else if (!session.getTransactionCoordinator().isTransactionActive()) {
-            warnOfUnseen(subject, "a session without a transaction");
+            warnOfUnrecorded(subject, "a session without a transaction");
         } else {
             TransactionRows rows = rowsOf(session.getTransactionCoordinator());
             rows.enter(session);
             try {
                 step.run(rows, session);
             } catch (SQLException e) {
-                // The class 42 of the SQL standard covers missing privileges.
+                // SQLSTATE class 42 includes errors for missing privileges.
                 String advice = String.valueOf(e.getSQLState()).startsWith("42")
                         ? ". Check that the user has SELECT and UPDATE on its tables, because a lock needs both"
                         : "";
@@ -264,10 +273,11 @@ final class WriteListener
     }
 
     /**
-     * Such a change is like one in SQL: a refusal would harm the application, and the comparison keeps it from being
-     * blamed on anybody.
+     * Logs a warning, once per subject and kind of session, about a write that cannot be recorded. The write proceeds
+     * like one in native SQL. Rejecting it would break the application, and the relay's comparison keeps it from being
+     * attributed to the wrong user.
      */
-    private void warnOfUnseen(String subject, String writer) {
+    private void warnOfUnrecorded(String subject, String writer) {
         if (warned.add(subject + writer)) {
             LOG.log(
                     Level.WARNING,

@@ -4,10 +4,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What the application wants recorded.
+ * The application's configuration of which entities and columns are recorded.
  *
- * @param entities the names of entities or of their classes
- * @param excluded each is {@code table.column}, or the table of a collection
- * @param tables for an SQL table, the name of the ledger's table, if that differs
+ * @param entities the JPA entity names or class names of the entities to record
+ * @param excluded the columns, as {@code table.column}, and the collection tables that are not recorded
+ * @param tables maps SQL table names to ledger table names, where they differ
  */
 public record Choice(Set<String> entities, Set<String> excluded, Map<String, String> tables) {}

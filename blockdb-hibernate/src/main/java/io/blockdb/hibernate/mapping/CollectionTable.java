@@ -13,11 +13,12 @@ import org.hibernate.persister.collection.CollectionPersister;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A recorded table that a collection writes: its own, or that of the entities in a one-to-many association.
+ * A recorded SQL table that Hibernate writes when it flushes a collection. It is either the collection's own table, or
+ * the table of the associated entities in a one-to-many association.
  *
- * @param elements null unless the table is that of the elements
- * @param restricted whether the collection has only some of its owner's rows
- * @param cascades whether the database deletes its rows with their owner
+ * @param elements the associated entities' table in a one-to-many association; null if the collection has its own table
+ * @param restricted whether an SQL restriction limits the collection to some of its owner's rows
+ * @param cascades whether the database deletes the rows together with their owner (ON DELETE CASCADE)
  */
 public record CollectionTable(
         CollectionPersister collection,
@@ -26,14 +27,15 @@ public record CollectionTable(
         boolean restricted,
         boolean cascades) {
 
-    /** The columns that have the owner's id. */
+    /** Returns the foreign key columns that hold the id of the collection's owning entity. */
     static List<String> ownerColumns(CollectionPersister collection) {
         return MappedValues.columnsOf(
                 collection.getAttributeMapping().getKeyDescriptor().getKeyPart());
     }
 
     /**
-     * The columns by which Hibernate deletes one row of a collection's own table; empty if each row has a generated id.
+     * Returns the columns by which Hibernate identifies one row in a collection's own table: the owner's id, plus the
+     * index or the element. The list is empty if each row has a generated id instead.
      */
     static List<String> keyColumns(CollectionPersister collection) {
         if (collection.getAttributeMapping().getIdentifierDescriptor() != null) {
@@ -56,18 +58,26 @@ public record CollectionTable(
                 && MappedValues.columnsOf(index).size() == index.getJdbcTypeCount();
     }
 
-    /** Whether a position or a map's key tells the rows of an owner apart. Otherwise the element does. */
+    /**
+     * Returns true if the rows of one owner are distinguished by a list index or map key, and false if they are
+     * distinguished by the element.
+     */
     public boolean isByIndex() {
         return isByIndex(collection);
     }
 
-    /** Selects all rows of an owner. */
+    /** Returns a selector for all rows of the collection that belongs to the entity with the given id. */
     public Selector rowsOf(Object owner, SharedSessionContractImplementor session) {
         return new Selector(MappedValues.of(
                 collection.getAttributeMapping().getKeyDescriptor().getKeyPart(), owner, session));
     }
 
-    /** @param member an index or an element, as {@link #isByIndex} says */
+    /**
+     * Returns a selector for the row of one member of a collection.
+     *
+     * @param owner the id of the entity that owns the collection
+     * @param member the list index or map key if {@link #isByIndex} is true, and otherwise the element
+     */
     public Selector row(Object owner, Object member, SharedSessionContractImplementor session) {
         if (elements != null) {
             return elements.row(elements.entity().getIdentifier(member, session), session);

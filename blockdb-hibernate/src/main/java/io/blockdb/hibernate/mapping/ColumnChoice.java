@@ -14,7 +14,8 @@ import org.hibernate.mapping.Column;
 import org.hibernate.mapping.Table;
 
 /**
- * Applies the exclusions, the rule for secrets and the names of a {@link Choice}, and notices those that match nothing.
+ * Decides which columns are recorded, and what the ledger's tables are called. It applies the exclusions and table
+ * names of a {@link Choice}, omits columns that may hold secrets, and detects settings that match nothing.
  */
 final class ColumnChoice {
     private static final System.Logger LOG = System.getLogger(ColumnChoice.class.getName());
@@ -29,7 +30,10 @@ final class ColumnChoice {
         this.dialect = dialect;
     }
 
-    /** As the settings name a table. */
+    /**
+     * Returns the name by which the settings refer to a table: in lower case unless quoted, and qualified with the
+     * schema if the mapping has one.
+     */
     String nameOf(Table table) {
         String name = MappedValues.plain(table.getQuotedName(dialect));
         return table.getSchema() == null ? name : MappedValues.plain(table.getQuotedSchema(dialect)) + "." + name;
@@ -47,14 +51,17 @@ final class ColumnChoice {
         return excluded;
     }
 
-    /** The name of the ledger's table. Call it once for each recorded table. */
+    /**
+     * Returns and reserves the name of the ledger table that records an SQL table. Call it only once per table, because
+     * a name that is already reserved is rejected.
+     */
     String ledgerName(Table table) {
-        String own = nameOf(table);
-        String name = choice.tables().getOrDefault(own, own);
-        String other = ledgerNames.put(name, own);
+        String sqlName = nameOf(table);
+        String name = choice.tables().getOrDefault(sqlName, sqlName);
+        String other = ledgerNames.put(name, sqlName);
         if (other != null || name.contains("/") || name.startsWith("_") || name.equals("blockdb_outbox")) {
             throw new MappingException(
-                    "BlockDB cannot record the table " + own + " under the name '" + name + "', which "
+                    "BlockDB cannot record the table " + sqlName + " under the name '" + name + "', which "
                             + (other != null ? "the table " + other + " has too" : "is reserved or has a slash")
                             + ". Choose another name with blockdb.tables");
         }
@@ -62,10 +69,11 @@ final class ColumnChoice {
     }
 
     /**
-     * For each recorded column of a table, its name in a statement.
+     * Returns the columns of a table that are recorded, as a map from each column's name in the record to its SQL
+     * identifier.
      *
-     * @param omitted those that are never recorded
-     * @param secret those that are secret whatever their names are
+     * @param omitted the columns to omit silently, such as the version column
+     * @param secret the columns to treat as secrets even if their names do not suggest it
      */
     Map<String, String> recorded(Table table, Collection<String> omitted, Collection<String> secret) {
         Map<String, String> columns = new TreeMap<>();
@@ -84,7 +92,10 @@ final class ColumnChoice {
         return columns;
     }
 
-    /** A misspelt exclusion would record for ever what was meant to stay out. */
+    /**
+     * Throws if an exclusion or a table name in the settings has matched nothing. A misspelt exclusion would otherwise
+     * permanently record data that was meant to be left out.
+     */
     void requireAllMatched() {
         Set<String> unknown = new TreeSet<>(choice.excluded());
         unknown.removeAll(matched);

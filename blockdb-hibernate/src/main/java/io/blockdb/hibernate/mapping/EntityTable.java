@@ -7,11 +7,11 @@ import org.hibernate.engine.spi.SharedSessionContractImplementor;
 import org.hibernate.persister.entity.EntityPersister;
 
 /**
- * A recorded table in which an entity has a row.
+ * A recorded SQL table in which an entity type stores a row.
  *
- * @param key the columns that have the entity's id there, in the order of the id's parts
- * @param secondary whether it is a secondary table, or the join table of a to-one association. The row may then be
- *     absent
+ * @param key the columns of this table that hold the entity's id, in the order of the id's components
+ * @param secondary whether this is a secondary table or the join table of a to-one association, in which an entity may
+ *     have no row
  */
 public record EntityTable(EntityPersister entity, RecordedTable table, List<String> key, boolean secondary) {
     public Selector row(Object id, SharedSessionContractImplementor session) {

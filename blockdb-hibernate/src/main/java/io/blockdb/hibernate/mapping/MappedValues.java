@@ -13,7 +13,10 @@ import org.hibernate.metamodel.mapping.JdbcMapping;
 import org.hibernate.metamodel.mapping.ModelPart;
 import org.hibernate.type.descriptor.ValueBinder;
 
-/** Turns the parts of a mapping into columns, and Java values into the parameters that Hibernate itself would send. */
+/**
+ * Converts the parts of Hibernate's mapping model to column names, and Java values to the JDBC parameters that
+ * Hibernate itself would bind.
+ */
 final class MappedValues {
     private MappedValues() {}
 
@@ -21,23 +24,27 @@ final class MappedValues {
             implements Parameter {
         @Override
         public void bind(PreparedStatement statement, int index) throws SQLException {
-            @SuppressWarnings("unchecked") // The mapping has made this value for its own binder.
+            @SuppressWarnings(
+                    "unchecked") // The same JDBC mapping has produced this value, so its binder accepts the type.
             ValueBinder<Object> binder = (ValueBinder<Object>) type.getJdbcValueBinder();
             binder.bind(statement, value, index, session);
         }
     }
 
-    /** The name that a column or table has in the ledger: without its quotes, or else in lower case. */
+    /**
+     * Returns the name that an SQL identifier has in the ledger. A quoted identifier loses its quotes, and any other is
+     * converted to lower case.
+     */
     static String plain(String identifier) {
         return "\"`".indexOf(identifier.charAt(0)) >= 0
                 ? identifier.substring(1, identifier.length() - 1)
                 : identifier.toLowerCase(Locale.ROOT);
     }
 
-    /** The columns of a part, without its formulas. */
+    /** Returns the names of the columns that a model part is mapped to, excluding formulas. */
     static List<String> columnsOf(ModelPart part) {
         List<String> columns = new ArrayList<>();
-        part.forEachSelectable((place, column) -> {
+        part.forEachSelectable((position, column) -> {
             if (!column.isFormula()) {
                 columns.add(plain(column.getSelectionExpression()));
             }
@@ -45,30 +52,36 @@ final class MappedValues {
         return columns;
     }
 
-    /** The values of a part, by its own columns. */
+    /**
+     * Decomposes a Java value into JDBC parameters, keyed by the names of the model part's columns. Formulas are
+     * omitted.
+     */
     static Map<String, Parameter> of(ModelPart part, Object value, SharedSessionContractImplementor session) {
         Map<String, Parameter> values = new HashMap<>();
         part.decompose(
                 value,
-                (place, ofColumn, column) -> {
+                (position, columnValue, column) -> {
                     if (!column.isFormula()) {
                         values.put(
                                 plain(column.getSelectionExpression()),
-                                new MappedValue(column.getJdbcMapping(), ofColumn, session));
+                                new MappedValue(column.getJdbcMapping(), columnValue, session));
                     }
                 },
                 session);
         return values;
     }
 
-    /** The values of an id, by the columns that it has in one of the entity's tables. */
+    /**
+     * Decomposes an entity's id into JDBC parameters, keyed by the given names, which are the id's columns in one of
+     * the entity's tables.
+     */
     static Map<String, Parameter> ofId(
             ModelPart part, Object id, List<String> columns, SharedSessionContractImplementor session) {
         Map<String, Parameter> values = new HashMap<>();
         part.breakDownJdbcValues(
                 id,
-                (place, ofColumn, column) -> values.put(
-                        columns.get(values.size()), new MappedValue(column.getJdbcMapping(), ofColumn, session)),
+                (position, columnValue, column) -> values.put(
+                        columns.get(values.size()), new MappedValue(column.getJdbcMapping(), columnValue, session)),
                 session);
         return values;
     }

@@ -35,9 +35,9 @@ import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a {@link RecordedMapping}. An entity is recorded with its whole hierarchy and with the tables of its
- * collections. Then every entity and collection that writes one of those tables is listed, whether it was chosen or
- * not.
+ * Builds a {@link RecordedMapping} from Hibernate's metadata. A chosen entity is recorded with its whole inheritance
+ * hierarchy, and with the tables of its collections. Every entity or collection that writes to one of those tables is
+ * then tracked, even if it was not chosen.
  */
 final class MappingReader {
     private static final Pattern ASSIGNMENTS = Pattern.compile("(?is)^\\s*update\\b.*?\\bset\\b(.*?)\\bwhere\\b");
@@ -49,10 +49,10 @@ final class MappingReader {
     private final Product product;
     private final ColumnChoice columns;
 
-    /** By their names in a statement. */
-    private final Map<String, RecordedTable> ofEntities = new LinkedHashMap<>();
+    /** The recorded tables that store entities, keyed by their qualified SQL names. */
+    private final Map<String, RecordedTable> entityTables = new LinkedHashMap<>();
 
-    private final Map<String, RecordedTable> ofCollections = new LinkedHashMap<>();
+    private final Map<String, RecordedTable> collectionTables = new LinkedHashMap<>();
     private final Map<String, List<EntityTable>> entities = new HashMap<>();
     private final Map<String, List<CollectionTable>> collections = new HashMap<>();
     private final Map<String, List<CollectionTable>> owned = new HashMap<>();
@@ -101,7 +101,7 @@ final class MappingReader {
         metadata.getEntityBindings().forEach(this::requireNoCollectionTable);
         columns.requireAllMatched();
         return new RecordedMapping(
-                Stream.concat(ofEntities.values().stream(), ofCollections.values().stream())
+                Stream.concat(entityTables.values().stream(), collectionTables.values().stream())
                         .toList(),
                 entities,
                 collections,
@@ -123,7 +123,7 @@ final class MappingReader {
         return Stream.concat(Stream.of(entity), entity.getSubclasses().stream()).toList();
     }
 
-    /** The tables that an entity's insert may write, the one with its id first. */
+    /** Returns the tables that inserting an entity may write to, starting with its primary table. */
     private static List<Table> tablesOf(PersistentClass entity) {
         List<Table> tables = new ArrayList<>(
                 entity instanceof UnionSubclass ? List.of(entity.getTable()) : entity.getTableClosure());
@@ -149,7 +149,7 @@ final class MappingReader {
         List<String> key = new ArrayList<>();
         persisterOf(entity).visitConstraintOrderedTables((sql, visit) -> {
             if (key.isEmpty() && sql.equals(sqlOf(table))) {
-                visit.get().accept((place, column) -> key.add(MappedValues.plain(column.getSelectionExpression())));
+                visit.get().accept((position, column) -> key.add(MappedValues.plain(column.getSelectionExpression())));
             }
         });
         return key;
@@ -158,7 +158,7 @@ final class MappingReader {
     private void addEntityTable(PersistentClass entity, Table table) {
         if (table.isSubselect() || table.isView()) {
             throw refusal(entity.getEntityName(), "it is mapped to a query. Record the entities of its tables");
-        } else if (ofEntities.containsKey(sqlOf(table))) {
+        } else if (entityTables.containsKey(sqlOf(table))) {
             return;
         }
         ModelPart id = persisterOf(entity).getIdentifierMapping();
@@ -166,25 +166,26 @@ final class MappingReader {
         if (table.getPrimaryKey() != null && table.getPrimaryKey().getColumnSpan() > key.size()) {
             throw refusal(entity.getEntityName(), "its primary key has more columns than its id " + key);
         }
-        id.forEachSelectable((place, column) -> {
+        id.forEachSelectable((position, column) -> {
             if (column.getJdbcMapping().getJdbcType().isFloat()) {
                 throw refusal(entity.getEntityName(), "its id has a floating-point number, which has no exact text");
             }
         });
-        // Hibernate can raise a version without any event, which would look like an unseen change.
+        // Omit the version column. Hibernate can increment it without firing an event, which would look like an
+        // unrecorded change.
         List<String> version = entity.getVersion() == null
                         || !entity.getIdentityTable().equals(table)
                 ? List.of()
                 : entity.getVersion().getColumns().stream().map(columns::nameOf).toList();
         Map<String, String> recorded = columns.recorded(table, version, hasSecretKey(table, id) ? key : List.of());
         requireRecorded(entity.getEntityName(), table, key, recorded);
-        ofEntities.put(
+        entityTables.put(
                 sqlOf(table), new RecordedTable(product, columns.ledgerName(table), sqlOf(table), recorded, key, null));
     }
 
     private boolean hasSecretKey(Table table, ModelPart key) {
         List<Boolean> integers = new ArrayList<>();
-        key.forEachSelectable((place, column) ->
+        key.forEachSelectable((position, column) ->
                 integers.add(column.getJdbcMapping().getJdbcType().isInteger()));
         return integers.contains(false) && SecretNames.suggestsSecretKey(columns.nameOf(table));
     }
@@ -200,7 +201,7 @@ final class MappingReader {
 
     private void addWriter(PersistentClass entity) {
         for (Table table : tablesOf(entity)) {
-            RecordedTable recorded = ofEntities.get(sqlOf(table));
+            RecordedTable recorded = entityTables.get(sqlOf(table));
             if (recorded != null) {
                 List<String> key = keyOf(entity, table);
                 if (!Set.copyOf(key).equals(Set.copyOf(recorded.key()))) {
@@ -219,7 +220,8 @@ final class MappingReader {
     }
 
     /**
-     * A soft delete that sets only unmapped columns would leave the record as it is, and no comparison would notice.
+     * Rejects an entity whose {@code @SQLDelete} is a soft delete that sets only unrecorded columns. Such a delete
+     * would leave the ledger record unchanged, and no comparison could detect it.
      */
     private void requireVisibleDelete(PersistentClass entity) {
         List<EntityTable> tables = entities.getOrDefault(entity.getEntityName(), List.of());
@@ -246,13 +248,16 @@ final class MappingReader {
 
     private void requireNoCollectionTable(PersistentClass entity) {
         for (Table table : tablesOf(entity)) {
-            if (ofCollections.containsKey(sqlOf(table))) {
+            if (collectionTables.containsKey(sqlOf(table))) {
                 throw shared(entity.getEntityName(), table);
             }
         }
     }
 
-    /** A one-to-many association writes the rows of its elements if it owns their foreign key or their position. */
+    /**
+     * Registers a one-to-many association as a writer of its elements' recorded tables. The association writes those
+     * rows if it owns their foreign key, or stores their list index or map key.
+     */
     private void addAssociation(Collection collection, PersistentClass element) {
         boolean writesIndex = collection instanceof org.hibernate.mapping.Map map
                 ? map.getMapKeyPropertyName() == null
@@ -264,7 +269,7 @@ final class MappingReader {
         Set<String> seen = new LinkedHashSet<>();
         for (PersistentClass entity : hierarchyOf(element)) {
             Table table = entity instanceof UnionSubclass ? entity.getTable() : collection.getCollectionTable();
-            RecordedTable recorded = ofEntities.get(sqlOf(table));
+            RecordedTable recorded = entityTables.get(sqlOf(table));
             if (recorded != null && seen.add(sqlOf(table))) {
                 requireOwnerId(collection);
                 requireRecorded(
@@ -276,7 +281,7 @@ final class MappingReader {
 
     private void addCollectionTable(Collection collection, boolean chosen) {
         Table table = collection.getCollectionTable();
-        if (ofEntities.containsKey(sqlOf(table)) || ofCollections.containsKey(sqlOf(table))) {
+        if (entityTables.containsKey(sqlOf(table)) || collectionTables.containsKey(sqlOf(table))) {
             throw shared(collection.getRole(), table);
         } else if (!chosen || columns.excludes(columns.nameOf(table))) {
             return;
@@ -304,7 +309,7 @@ final class MappingReader {
                 recorded,
                 recorded.keySet().containsAll(key) ? key : List.of(),
                 new RecordedTable.Owner(owner, owners));
-        ofCollections.put(sqlOf(table), added);
+        collectionTables.put(sqlOf(table), added);
         add(collection, added, null);
     }
 

@@ -7,11 +7,11 @@ import org.hibernate.boot.Metadata;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 
 /**
- * The recorded tables, and who writes them.
+ * The recorded SQL tables, and the entities and collections that write to them.
  *
- * @param entities by an entity's name, its recorded tables. The one with its id comes first
- * @param collections by a collection's role, the recorded tables that it writes
- * @param owned by an entity's name, the same for all of its collections
+ * @param entities maps each entity name to the entity's recorded tables, starting with its primary table
+ * @param collections maps each collection role to the recorded tables that the collection writes to
+ * @param owned maps each entity name to the recorded tables that any of the entity's collections write to
  */
 public record RecordedMapping(
         List<RecordedTable> tables,
@@ -20,7 +20,10 @@ public record RecordedMapping(
         Map<String, List<CollectionTable>> owned) {
 
     /**
-     * @throws org.hibernate.MappingException if the choice has an unknown name, or something that cannot be recorded
+     * Derives the recorded tables from Hibernate's metadata and the application's configuration.
+     *
+     * @throws org.hibernate.MappingException if the configuration has an unknown name, or selects something that cannot
+     *     be recorded
      */
     public static RecordedMapping of(Metadata metadata, SessionFactoryImplementor factory, Choice choice) {
         return new MappingReader(metadata, factory, choice).read();

@@ -26,9 +26,9 @@ import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.util.ClassUtils;
 
 /**
- * Gives an application an {@link EntityHistory} for the entity manager factory of its primary data source. It has no
- * switch: an application with this library and without its properties fails to start, instead of running without a
- * history.
+ * The Spring Boot auto-configuration that creates an {@link EntityHistory} for the entity manager factory of the
+ * primary data source. It deliberately has no property to disable it. An application that includes this library without
+ * configuring it fails to start, instead of silently running without a history.
  */
 @AutoConfiguration
 @ConditionalOnClass(AbstractEntityManagerFactoryBean.class)
@@ -57,7 +57,10 @@ public final class BlockDbAutoConfiguration {
         return (properties.token() == null ? client : client.token(properties.token())).build();
     }
 
-    /** A class of its own, so that it is loaded only with Spring Security. */
+    /**
+     * Looks up the current user in Spring Security. It is a separate class so that it is loaded only if Spring Security
+     * is on the class path.
+     */
     private static final class Login {
         static @Nullable String name() {
             Authentication login = SecurityContextHolder.getContext().getAuthentication();
@@ -75,7 +78,10 @@ public final class BlockDbAutoConfiguration {
         return history.build();
     }
 
-    /** Spring Boot's own hook for Hibernate's settings has another name in each major version. */
+    /**
+     * Adds the history's Hibernate settings to the entity manager factory bean of the primary data source. It uses a
+     * post-processor because Spring Boot's own hook for Hibernate settings has a different name in each major version.
+     */
     @Bean
     static BeanPostProcessor blockdbHibernateSettings(
             ObjectProvider<EntityHistory> history, ObjectProvider<DataSource> source) {
@@ -91,20 +97,23 @@ public final class BlockDbAutoConfiguration {
         };
     }
 
-    /** By this event, scripts and migrations have made the schema and its first rows. */
+    /**
+     * Starts the history when the application context has been refreshed. By then, SQL scripts and migrations have
+     * created the schema and its initial rows.
+     */
     @Bean
     ApplicationListener<ContextRefreshedEvent> blockdbStart(
             EntityHistory history, ObjectProvider<EntityManagerFactory> factories) {
         return event -> {
-            // This waits for a factory that is lazy, or built in the background.
+            // Wait for any factory that is initialised lazily or in the background.
             factories.forEach(EntityManagerFactory::getMetamodel);
             history.start();
         };
     }
 
     /**
-     * The health is always UP, because the application works without the ledger. An orchestrator must not restart it
-     * for that.
+     * Returns the details for the health indicator. The indicator's status is always UP, because the application works
+     * without the ledger, and an orchestrator must not restart it during a ledger outage.
      */
     private static Map<String, Object> details(EntityHistory history) {
         EntityHistory.Status status = history.status();

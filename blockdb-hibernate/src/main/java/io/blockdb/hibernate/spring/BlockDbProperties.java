@@ -6,7 +6,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
-/** The properties {@code blockdb.*}, which docs/develop/spring.md describes. */
+/**
+ * The Spring Boot configuration properties with the prefix {@code blockdb}. They are documented in
+ * docs/develop/spring.md.
+ */
 @ConfigurationProperties("blockdb")
 record BlockDbProperties(
         @Nullable String directory,
@@ -16,7 +19,7 @@ record BlockDbProperties(
         @DefaultValue List<String> exclude,
         @DefaultValue Map<String, String> tables) {
 
-    /** Leaves out the token. */
+    /** Returns a description that lists only the entities, so that the token cannot leak into logs. */
     @Override
     public String toString() {
         return "BlockDbProperties" + entities;

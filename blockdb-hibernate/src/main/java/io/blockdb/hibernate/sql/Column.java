@@ -9,14 +9,14 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A recorded column, with the type that it has in the database.
+ * A recorded column, with its actual type in the SQL database and the SQL needed to read it.
  *
- * @param name as in a record
- * @param sql its name in a statement
- * @param expression what a query selects. The server formats dates and times, because a driver would apply its time
- *     zone
- * @param sortKey an expression that is sorted as it is compared
- * @param roundedType the type to which the database rounds the column's values, or null
+ * @param name the column's field name in a ledger record
+ * @param sql the column's identifier in SQL statements
+ * @param expression the SQL expression that selects the value. It has the database format dates and times, because a
+ *     JDBC driver would apply its own time zone
+ * @param sortKey an SQL expression for the column whose ORDER BY order agrees with its comparison operators
+ * @param roundedType the SQL type to which the database rounds the column's values, or null if it does not round them
  */
 record Column(
         Product product,
@@ -28,7 +28,11 @@ record Column(
         @Nullable String roundedType) {
     private static final String MYSQL_EPOCH = "TIMESTAMP '1970-01-01 00:00:00'";
 
-    /** @param declared the database's name of its type */
+    /**
+     * Creates a column, and chooses how to read it from the database product and the column's type.
+     *
+     * @param declared the name of the column's type, as the database reports it
+     */
     static Column of(Product product, String name, String sql, String declared, @Nullable String roundedType) {
         String type = declared.toLowerCase(Locale.ROOT);
         Reading reading = switch (product) {
@@ -36,12 +40,16 @@ record Column(
             case MYSQL -> ofMySql(type);
             case POSTGRESQL -> ofPostgreSql(type);
         };
-        // MySQL sorts an enumeration by position, but compares it as text.
+        // MySQL sorts ENUM values by their position, but compares them as strings. CONCAT makes both use strings.
         String sortKey = product == Product.MYSQL && type.startsWith("enum") ? "CONCAT(" + sql + ")" : sql;
         return new Column(product, name, sql, reading.type, reading.expression.replace("#", sql), sortKey, roundedType);
     }
 
-    /** @param expression has # for the column */
+    /**
+     * Describes how to read the values of an SQL type.
+     *
+     * @param expression the SQL expression to select, in which # stands for the column
+     */
     private record Reading(ColumnType type, String expression) {
         Reading(ColumnType type) {
             this(type, "#");
@@ -75,7 +83,7 @@ record Column(
         return switch (type.split("[( ]", 2)[0]) {
             case "tinyint", "smallint", "mediumint", "int", "bigint", "decimal" -> new Reading(ColumnType.NUMBER);
             case "bit", "year" -> new Reading(ColumnType.NUMBER, "# + 0");
-            // As a FLOAT, it would be sent with only six digits.
+            // Convert to DOUBLE, because MySQL sends a FLOAT with only six significant digits.
             case "float" -> new Reading(ColumnType.REAL, "# + 0e0");
             case "double" -> new Reading(ColumnType.DOUBLE);
             case "date", "time" -> new Reading(ColumnType.TIME, text);
@@ -119,8 +127,8 @@ record Column(
     }
 
     /**
-     * The SQL for a value to look for. An id may have more digits than its column, so it is rounded as it was by the
-     * insert.
+     * Returns the SQL for a parameter that is compared with this column. An entity's id may be more precise than its
+     * column, so the parameter is cast to round it just as the insert did.
      */
     String placeholder(Parameter value) {
         return roundedType == null || value instanceof TextParameter
@@ -128,13 +136,16 @@ record Column(
                 : "CAST(" + value.placeholder() + " AS " + roundedType + ")";
     }
 
-    /** Selects the value that has this text. */
+    /** Returns a query parameter for the column value that has the given string form, as used in record keys. */
     Parameter parameter(String text) {
         return new TextParameter(this, text);
     }
 
     private record TextParameter(Column column, String text) implements Parameter {
-        /** MySQL takes a timestamp for one in the session's time zone. */
+        /**
+         * Returns whether the column is a MySQL TIMESTAMP. Its parameter needs conversion from UTC, because MySQL
+         * interprets a timestamp in the session's time zone.
+         */
         private boolean isMySqlInstant() {
             return column.product == Product.MYSQL && column.type == ColumnType.INSTANT;
         }
@@ -156,14 +167,17 @@ record Column(
             } else if (column.type == ColumnType.BOOLEAN && (text.equals("t") || text.equals("f"))) {
                 statement.setBoolean(index, text.equals("t"));
             } else if (column.product == Product.POSTGRESQL) {
-                // Without a type, the parameter gets that of the column.
+                // Bind the string without a type, so that PostgreSQL infers the type from the column.
                 statement.setObject(index, text, Types.OTHER);
             } else {
                 statement.setString(index, isMySqlInstant() ? text.replace("+00", "") : text);
             }
         }
 
-        /** PostgreSQL uses the index of an integer column only for an integer. */
+        /**
+         * Binds a number as a long if possible, because PostgreSQL uses an index on an integer column only for an
+         * integer parameter.
+         */
         private static void bindNumber(PreparedStatement statement, int index, BigDecimal number) throws SQLException {
             if (number.scale() == 0 && number.toBigInteger().bitLength() < Long.SIZE) {
                 statement.setLong(index, number.longValueExact());

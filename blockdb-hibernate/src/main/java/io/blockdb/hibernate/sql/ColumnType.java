@@ -18,36 +18,49 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a column's values become text and JSON. Both are those of PostgreSQL in UTC, as in the connector. They depend on
- * neither the driver, the time zone nor the JDK, or else another instance of the application would see a change.
+ * Converts a column's values to strings for record keys, and to JSON for record values. Both follow PostgreSQL's output
+ * in UTC, as in the PostgreSQL connector. They must not depend on the JDBC driver, the time zone or the JDK, or else
+ * another instance of the application would see an unchanged row as changed.
  */
 enum ColumnType {
     TEXT("(?s).*"),
     NUMBER("-?\\d{1,1000}(\\.\\d{1,1000})?"),
     REAL(""),
     DOUBLE(""),
-    /** MySQL's can hold other small numbers too. */
+    /**
+     * A boolean. In MySQL it is a {@code TINYINT(1)} or {@code BIT(1)}, and the former can also hold other small
+     * numbers.
+     */
     BOOLEAN("[tf]|-?\\d{1,3}"),
-    /** A date, or a time of day. */
+    /** A date without a time, or a time of day without a date. */
     TIME("[\\d:.+-]+"),
     TIMESTAMP("\\d{4}-\\d\\d-\\d\\d [\\d:.]+"),
-    /** A timestamp that the query has converted to UTC. */
+    /** A timestamp with a time zone, which the query converts to UTC. */
     INSTANT("\\d{4}-\\d\\d-\\d\\d [\\d:.]+\\+00"),
     UUID_TEXT("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}"),
-    /** Hibernate stores a UUID as {@code BINARY(16)} in MySQL. */
+    /** A UUID stored as 16 bytes. Hibernate maps a UUID to {@code BINARY(16)} in MySQL. */
     UUID_BYTES("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}"),
     BINARY("\\\\x(\\p{XDigit}{2})*"),
-    /** PostgreSQL does not say whether a large object is text. */
+    /**
+     * A PostgreSQL large object. The database does not say whether it holds text, so it counts as text if it is valid
+     * UTF-8.
+     */
     LARGE_OBJECT(""),
     JSON("");
 
-    /** A longer value is recorded as its digest. */
+    /**
+     * The maximum length of a value that is recorded in full, in characters. A longer value is recorded as its SHA-256
+     * digest and length.
+     */
     private static final int LENGTH_MAX = 32 << 10;
 
     private static final Pattern TRAILING_ZEROS = Pattern.compile("\\.0+$|(\\.\\d*[1-9])0+$");
     private static final Pattern FINITE = Pattern.compile("-?\\d+(\\.\\d+)?([eE][+-]?\\d{1,3})?");
 
-    /** Empty if a text does not select its row reliably. */
+    /**
+     * Matches the valid string forms of this type in a record key. The pattern is empty if the type cannot be a key,
+     * because its string form does not reliably select the row.
+     */
     private final Pattern keyText;
 
     ColumnType(String keyText) {
@@ -58,12 +71,15 @@ enum ColumnType {
         return !keyText.pattern().isEmpty();
     }
 
-    /** Whether a column of this type can have this text. The database would refuse a query for another one. */
+    /**
+     * Returns whether a string from a record key is a plausible value of this type. The database would reject a query
+     * with a malformed value.
+     */
     boolean accepts(String text) {
         return canBeKey() && keyText.matcher(text).matches();
     }
 
-    /** Null for SQL's NULL. */
+    /** Reads a column of the current row in its canonical string form. Returns null for SQL NULL. */
     @Nullable
     String text(ResultSet row, int index) throws SQLException {
         if (this == BINARY || this == UUID_BYTES || this == LARGE_OBJECT) {
@@ -72,7 +88,7 @@ enum ColumnType {
         }
         if (this == REAL || this == DOUBLE) {
             double value = row.getDouble(index);
-            // The JDK's own digits have changed with release 19.
+            // Format with Jackson, because the output of Double.toString changed in JDK 19.
             String digits =
                     this == REAL ? NumberOutput.toString((float) value, true) : NumberOutput.toString(value, true);
             return row.wasNull() ? null : Double.isFinite(value) ? plain(new BigDecimal(digits)) : digits;
@@ -91,7 +107,7 @@ enum ColumnType {
             return new UUID(halves.getLong(), halves.getLong()).toString();
         }
         String text = this == LARGE_OBJECT ? Utf8.decode(bytes) : null;
-        // Otherwise a text that looks like hexadecimal digits would equal those bytes.
+        // Hex-encode text that starts with \x too, or it could not be told from the encoding of binary data.
         return text != null && !text.startsWith("\\x")
                 ? text
                 : "\\x" + HexFormat.of().formatHex(bytes);
@@ -121,7 +137,10 @@ enum ColumnType {
         return text == null ? "null" : json(text);
     }
 
-    /** The hexadecimal text of a large value would take four times its memory, so it is hashed in pieces. */
+    /**
+     * Returns the JSON for a binary value. A large value becomes the digest of its hexadecimal form, which is hashed in
+     * chunks because the whole string would take four times the value's memory.
+     */
     private String json(byte[] bytes) {
         if (bytes.length <= LENGTH_MAX || (this == LARGE_OBJECT && Utf8.decode(bytes) != null)) {
             return json(text(bytes));
@@ -149,7 +168,10 @@ enum ColumnType {
         };
     }
 
-    /** The JSON that stands for a long text. */
+    /**
+     * Returns the JSON object that replaces a long string in a record: its SHA-256 digest, and its length in UTF-8
+     * bytes.
+     */
     static String digest(String text) {
         byte[] utf8 = text.getBytes(UTF_8);
         return JsonText.digest(Sha256.create().digest(utf8), utf8.length);

@@ -1,23 +1,23 @@
 package io.blockdb.hibernate.sql;
 
-/** A database whose SQL is known. */
+/** The supported SQL database products, each with its syntax for locking rows. */
 public enum Product {
     H2(" FOR UPDATE"),
-    /** Also MariaDB. */
+    /** MySQL or MariaDB. */
     MYSQL(" FOR UPDATE"),
     /**
-     * An update takes this lock too. Unlike {@code FOR UPDATE}, it lets others insert rows that refer to the locked
-     * one.
+     * PostgreSQL. Rows are locked in the same mode that an ordinary UPDATE takes. Unlike {@code FOR UPDATE}, it lets
+     * other transactions insert rows that refer to the locked row.
      */
     POSTGRESQL(" FOR NO KEY UPDATE");
 
-    /** How a query locks its rows. */
+    /** The locking mode of a query. */
     public enum Lock {
         NONE,
-        /** The transaction has the locks already, and needs the newest state of the rows. */
+        /** The transaction already holds the row locks, and the query must return the latest state of the rows. */
         HELD,
         WAIT,
-        /** Leaves out the rows that others have locked. */
+        /** Locks the rows without waiting, and omits those that other transactions have locked (SKIP LOCKED). */
         SKIP
     }
 
@@ -27,7 +27,10 @@ public enum Product {
         this.forUpdate = forUpdate;
     }
 
-    /** What ends a query. Without a lock, InnoDB would answer from the transaction's snapshot. */
+    /**
+     * Returns the locking clause to append to a SELECT, which may be empty. MySQL needs one even for {@link Lock#HELD},
+     * because InnoDB serves non-locking reads from the transaction's snapshot.
+     */
     String clause(Lock lock) {
         return switch (lock) {
             case NONE -> "";

@@ -8,16 +8,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Runs queries in a transaction.
+ * Runs SQL queries on the connection of an open transaction.
  *
- * @param timeoutSeconds the time that the transaction has left; 0 if it has no limit
+ * @param timeoutSeconds the transaction's remaining time, which becomes each query's timeout; 0 for no limit
  */
 public record Queries(Connection connection, int timeoutSeconds) {
     interface Reader<T> {
         T read(ResultSet result) throws SQLException;
     }
 
-    /** Reads each row of the result. */
+    /** Runs a query, and returns a list with the reader's result for each row. */
     <T> List<T> list(String sql, List<Parameter> parameters, Reader<T> ofRow) throws SQLException {
         return query(sql, parameters, result -> {
             List<T> rows = new ArrayList<>();

@@ -8,9 +8,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An SQL table whose rows are recorded, as the mapping describes it. Columns have the names that they have in a record.
+ * An SQL table whose rows are recorded in the ledger, as Hibernate's mapping describes it. Columns are identified by
+ * their field names in a ledger record.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 public final class RecordedTable {
     private static final System.Logger LOG = System.getLogger(RecordedTable.class.getName());
@@ -22,23 +23,29 @@ public final class RecordedTable {
     private final List<String> key;
     private final @Nullable Owner owner;
 
-    /** Made at the first use, because an application may create its schema after Hibernate has started. */
+    /**
+     * The cached reader for this table. It is created on first use, because it needs the database's catalogue, and an
+     * application may create its schema after Hibernate has started.
+     */
     private volatile @Nullable TableReader reader;
 
     /**
-     * The entity that a collection belongs to.
+     * Describes the entity that owns the collection stored in this table.
      *
-     * @param columns those of the collection's table that have the owner's id, in the order of the owner's {@link #key}
-     * @param tables one of these has the owner's row. There are several with a table for each class
+     * @param columns the columns of the collection table that hold the owner's id, in the order of the owner table's
+     *     {@link #key}
+     * @param tables the tables that may hold the owner's row. There are several with table-per-class inheritance
      */
     public record Owner(List<String> columns, List<RecordedTable> tables) {}
 
     /**
-     * @param name that of the ledger's table
-     * @param sql its name in a statement
-     * @param columns for each recorded column, its name in a statement
-     * @param key the columns by which Hibernate tells rows apart; empty for a collection without such columns
-     * @param owner null for a table of an entity
+     * Creates the description of a table, without accessing the database.
+     *
+     * @param name the name of the ledger table
+     * @param sql the table's identifier in SQL statements
+     * @param columns maps the field name of each recorded column to its identifier in SQL statements
+     * @param key the columns by which Hibernate identifies a row; empty for a collection table without such columns
+     * @param owner the owning entity of a collection table; null for an entity's table
      */
     public RecordedTable(
             Product product,
@@ -67,12 +74,12 @@ public final class RecordedTable {
         return key;
     }
 
-    /** Whether a locking query that finds no row keeps others from inserting nearby ones. */
+    /** Returns whether a locking query that finds no row blocks inserts of nearby keys, as InnoDB's gap locks do. */
     public boolean locksAbsentRows() {
         return product == Product.MYSQL;
     }
 
-    /** Whether row-level security may hide rows from the user of these queries. */
+    /** Returns whether PostgreSQL's row-level security may hide rows of this table from the connection's user. */
     public boolean hasHiddenRows(Queries queries) throws SQLException {
         return new TableCatalog(product, queries, sql).hasRowSecurity();
     }
@@ -111,7 +118,8 @@ public final class RecordedTable {
                             + ". Without one, BlockDB scans this table for each"
                             + " change of a collection, which also makes SERIALIZABLE transactions fail");
         }
-        // The record of an owner's rows gets the key of the owner's own record.
+        // All rows of an owner form one record. Order its key columns like the owner's, so that both records have the
+        // same key.
         RecordedTable first = owner.tables.get(0);
         List<String> ofOwner = first.reader(queries).keyColumns().stream()
                 .map(column -> owner.columns.get(first.key.indexOf(column)))

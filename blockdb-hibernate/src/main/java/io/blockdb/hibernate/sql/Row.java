@@ -10,13 +10,16 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * An SQL row as it was read, or the record that stands for some.
+ * The content of an SQL row as read from the database, or of a ledger record that merges several rows of a collection.
  *
- * @param key the texts of the columns that make the record's key
- * @param fields the JSON of each recorded column
+ * @param key the string forms of the columns that make up the record's key
+ * @param fields maps the name of each recorded column to its value as JSON
  */
 public record Row(List<String> key, Map<String, String> fields) {
-    /** Even in UTF-8 and escaped, so many characters fit into a row of the outbox. */
+    /**
+     * The maximum total length of a record's field values, in characters. That much fits into one outbox row, even
+     * after escaping and UTF-8 encoding.
+     */
     private static final int LENGTH_MAX = 1_000_000;
 
     private static final int DIGEST_LENGTH = 100;
@@ -34,8 +37,9 @@ public record Row(List<String> key, Map<String, String> fields) {
     }
 
     /**
-     * One record for the rows of an owner. Each column but those of the key becomes an array, with the rows in sorted
-     * order. So a new column leaves the other fields as they are.
+     * Merges the collection rows of one owning entity into a single record. Each non-key column becomes an array with
+     * one element per row, in sorted row order. With one array per column, adding a column does not change the
+     * structure of the other fields.
      */
     static Row merged(List<Row> rows, List<String> keyColumns) {
         List<Row> sorted = rows.stream().sorted(Comparator.comparing(Row::json)).toList();
@@ -47,7 +51,8 @@ public record Row(List<String> key, Map<String, String> fields) {
     }
 
     /**
-     * If the record would be too large, digests replace all long fields. A refusal would fail the application's commit.
+     * Returns this row if it fits into the outbox, or else a copy in which all long fields are replaced by their
+     * digests. Rejecting an oversized row would make the application's commit fail.
      */
     Row fitted() {
         if (fields.values().stream().mapToLong(String::length).sum() <= LENGTH_MAX) {

@@ -3,8 +3,8 @@ package io.blockdb.hibernate.sql;
 import java.util.Map;
 
 /**
- * Selects the rows that have given values in some columns.
+ * A WHERE condition that selects the rows with the given values in some columns.
  *
- * @param values by the name that each column has in a record
+ * @param values maps each column's field name in a ledger record to the required value
  */
 public record Selector(Map<String, Parameter> values) {}

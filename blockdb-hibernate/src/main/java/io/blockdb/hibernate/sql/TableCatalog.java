@@ -12,16 +12,24 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Asks the database what a mapping does not say reliably: the types of a table's columns, and its primary key. */
+/**
+ * Queries the SQL database's catalogue for facts about a table that Hibernate's mapping does not give reliably, such as
+ * its column types and primary key.
+ */
 record TableCatalog(Product product, Queries queries, String table) {
     private static final Pattern ROUNDING_OF_MYSQL =
             Pattern.compile("((?:decimal|datetime|timestamp|time)(?:\\([\\d,]+\\))?)(?: .*)?");
 
-    /** @param columns for each one's name in a record, its name in a statement */
+    /**
+     * Looks up the types of the given columns, and returns their descriptions in the map's order.
+     *
+     * @param columns maps each column's field name in a ledger record to its identifier in SQL statements
+     */
     List<Column> describe(Map<String, String> columns) throws SQLException {
         Map<String, String> declared = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         if (product == Product.MYSQL) {
-            // Each driver has its own names for these types, which also depend on its settings.
+            // Get MySQL's type names from the server. Those in the result set metadata depend on the driver and its
+            // settings.
             queries.list(
                     "SHOW COLUMNS FROM " + table,
                     List.of(),
@@ -32,16 +40,19 @@ record TableCatalog(Product product, Queries queries, String table) {
             List<Column> described = new ArrayList<>();
             for (Map.Entry<String, String> column : columns.entrySet()) {
                 String type = declared.getOrDefault(column.getKey(), selected.getColumnTypeName(described.size() + 1));
-                int place = described.size() + 1;
+                int position = described.size() + 1;
                 String rounded = roundedType(
-                        type.toLowerCase(Locale.ROOT), selected.getPrecision(place), selected.getScale(place));
+                        type.toLowerCase(Locale.ROOT), selected.getPrecision(position), selected.getScale(position));
                 described.add(Column.of(product, column.getKey(), column.getValue(), type, rounded));
             }
             return described;
         });
     }
 
-    /** The target of a CAST that rounds a value as its column does. Null for a type that stores what it gets. */
+    /**
+     * Returns the SQL type for a CAST that rounds a value exactly as storing it in the column would, or null if the
+     * column's type does not round.
+     */
     private @Nullable String roundedType(String declared, int precision, int scale) {
         if (product == Product.MYSQL) {
             Matcher type = ROUNDING_OF_MYSQL.matcher(declared);
@@ -65,8 +76,8 @@ record TableCatalog(Product product, Queries queries, String table) {
     }
 
     /**
-     * Whether an index begins with one of the columns of a foreign key. Only PostgreSQL does not create it with the
-     * constraint.
+     * Returns whether the table has an index that starts with one of the given foreign key columns. Only PostgreSQL is
+     * checked, because the other databases index foreign keys automatically.
      */
     boolean hasIndexOn(List<String> columns) throws SQLException {
         return product != Product.POSTGRESQL
@@ -84,7 +95,9 @@ record TableCatalog(Product product, Queries queries, String table) {
         return "SELECT " + columns + " FROM " + table + " WHERE 1 = 0";
     }
 
-    /** The names of its columns, in their order. Empty if the table has none. */
+    /**
+     * Returns the names of the primary key's columns in key order, or an empty list if the table has no primary key.
+     */
     List<String> primaryKey() throws SQLException {
         return switch (product) {
             case H2 -> queries.query(withoutRows("*"), List.of(), result -> primaryKeyOf(result.getMetaData()));
@@ -100,16 +113,19 @@ record TableCatalog(Product product, Queries queries, String table) {
         };
     }
 
-    /** The description of a result has the names as the database stores them. */
+    /**
+     * Looks up the primary key through JDBC metadata. The schema and table names are taken from a query's result
+     * metadata, which spells them exactly as the database stores them.
+     */
     private List<String> primaryKeyOf(ResultSetMetaData selected) throws SQLException {
-        Map<Integer, String> byPlace = new TreeMap<>();
+        Map<Integer, String> byPosition = new TreeMap<>();
         try (ResultSet columns = queries.connection()
                 .getMetaData()
                 .getPrimaryKeys(null, selected.getSchemaName(1), selected.getTableName(1))) {
             while (columns.next()) {
-                byPlace.put(columns.getInt("KEY_SEQ"), columns.getString("COLUMN_NAME"));
+                byPosition.put(columns.getInt("KEY_SEQ"), columns.getString("COLUMN_NAME"));
             }
         }
-        return List.copyOf(byPlace.values());
+        return List.copyOf(byPosition.values());
     }
 }

@@ -19,14 +19,15 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queries for one table. A record stands for one row, or, in a collection's table without a primary key, for all
- * rows of an owner.
+ * Builds and runs the queries that read one recorded SQL table, and converts the rows to ledger records. A record
+ * normally represents one row. In a collection table without a primary key, it represents all rows of one owning
+ * entity.
  *
  * <p>Immutable.
  */
 public final class TableReader {
-    /** How many selectors share a query. */
-    private static final int BATCH = 200;
+    /** The maximum number of selectors that are combined into one query. */
+    private static final int SELECTORS_PER_QUERY = 200;
 
     private final Product product;
     private final String table;
@@ -38,8 +39,10 @@ public final class TableReader {
     private final String select;
 
     /**
-     * @param key the columns that make a record's key
-     * @param owners the tables of the owners, if a record has all rows of one; otherwise empty
+     * Creates a reader for a table whose column types are known.
+     *
+     * @param key the columns that make up a record's key
+     * @param owners the tables of the owning entities if each record merges all rows of one owner; otherwise empty
      */
     TableReader(
             Product product,
@@ -70,19 +73,24 @@ public final class TableReader {
         return key.stream().map(Column::name).toList();
     }
 
-    /** Whether a record has all rows of an owner. */
+    /**
+     * Returns whether each record merges all collection rows of one owning entity, instead of representing a single
+     * row.
+     */
     public boolean isByOwner() {
         return !owners.isEmpty();
     }
 
     /**
-     * The tables in which a lock on the row with a record's key protects that record. Empty if its own row is locked.
+     * Returns the tables of the owning entities, if records merge all rows of an owner. Such a record is protected by
+     * locking the owner's row, which has the same key. The list is empty if each record is protected by locking its own
+     * row.
      */
     public List<RecordedTable> owners() {
         return owners;
     }
 
-    /** Selects the rows of the record with these texts in its key. */
+    /** Returns a selector for the rows of one record, given the string forms of its key columns. */
     public Selector selector(List<String> texts) {
         Map<String, Parameter> values = new HashMap<>();
         for (int i = 0; i < key.size(); i++) {
@@ -91,19 +99,26 @@ public final class TableReader {
         return new Selector(values);
     }
 
-    /** The texts in a record's key. Empty if no row can have them. */
+    /**
+     * Splits a record key into the string forms of its columns. Returns an empty optional if no row of this table could
+     * have that key.
+     */
     public Optional<List<String>> parse(String recordKey) {
         return RowKeys.split(recordKey, key.size())
                 .filter(texts -> IntStream.range(0, key.size())
                         .allMatch(i -> key.get(i).type().accepts(texts.get(i))));
     }
 
-    /** @param selectors they must all name the same columns */
+    /**
+     * Reads the rows that match any of the selectors, with the given locking mode.
+     *
+     * @param selectors the conditions, which must all refer to the same columns
+     */
     public List<Row> read(Queries queries, Collection<Selector> selectors, Lock lock) throws SQLException {
         List<Selector> all = List.copyOf(selectors);
         List<Row> rows = new ArrayList<>();
-        for (int from = 0; from < all.size(); from += BATCH) {
-            rows.addAll(readBatch(queries, all.subList(from, Math.min(all.size(), from + BATCH)), lock));
+        for (int from = 0; from < all.size(); from += SELECTORS_PER_QUERY) {
+            rows.addAll(readBatch(queries, all.subList(from, Math.min(all.size(), from + SELECTORS_PER_QUERY)), lock));
         }
         return rows;
     }
@@ -131,7 +146,8 @@ public final class TableReader {
         }
         String condition =
                 selectors.size() == 1 ? equalities.toString() : "(" + joined(by, Column::sql) + ") IN (" + tuples + ")";
-        // InnoDB locks each row that it scans, and would scan the whole of a small table.
+        // Force the primary key index. MySQL may otherwise scan all of a small table, and InnoDB locks every row that
+        // it scans.
         String hint = product == Product.MYSQL && keyIsPrimary && by.containsAll(key) ? " FORCE INDEX (PRIMARY)" : "";
         return queries.list(select + hint + " WHERE " + condition + product.clause(lock), parameters, this::row);
     }
@@ -152,7 +168,10 @@ public final class TableReader {
         return texts;
     }
 
-    /** The records that these rows make, by their keys. The rows must include all of each owner. */
+    /**
+     * Converts rows to ledger records, keyed by record key. If records merge the rows of an owner, the list must
+     * contain all rows of each owner.
+     */
     public Map<String, Row> records(List<Row> rows) {
         Map<String, Row> records = new LinkedHashMap<>();
         rows.stream()
@@ -163,18 +182,20 @@ public final class TableReader {
     }
 
     /**
-     * The texts of the next records' keys, in the database's order. It is empty at the end.
+     * Returns the next page of record keys in the database's sort order, each as the string forms of its columns
+     * (keyset pagination). The list is empty at the end of the table.
      *
-     * @param after null for the first ones
+     * @param after the last key of the previous page, or null for the first page
      */
     public List<List<String>> nextKeys(Queries queries, @Nullable List<String> after, int limit) throws SQLException {
         List<Parameter> parameters = new ArrayList<>();
         StringJoiner conditions = new StringJoiner(" AND ");
         key.forEach(column -> conditions.add(column.sql() + " IS NOT NULL"));
         if (after != null) {
-            conditions.add(following(after, 0, parameters));
+            conditions.add(greaterThanKey(after, 0, parameters));
         }
-        // Without other names for the selected texts, ORDER BY would sort those.
+        // Alias the selected expressions. Otherwise ORDER BY could sort by their string forms instead of by the
+        // columns.
         String selected = IntStream.range(0, key.size())
                 .mapToObj(i -> key.get(i).expression() + " AS blockdb_key_" + i)
                 .collect(Collectors.joining(", "));
@@ -185,19 +206,20 @@ public final class TableReader {
     }
 
     /**
-     * The condition for the keys after a given one, from one of its columns on. MySQL would use no index for
-     * {@code (a, b) > (?, ?)}.
+     * Returns the SQL condition that a row's key is greater than the given key, comparing the columns from
+     * {@code firstColumn} onwards, and appends its parameters. The comparison is expanded because MySQL would use no
+     * index for {@code (a, b) > (?, ?)}.
      */
-    private String following(List<String> texts, int place, List<Parameter> parameters) {
-        String column = key.get(place).sortKey();
-        Parameter value = key.get(place).parameter(texts.get(place));
+    private String greaterThanKey(List<String> texts, int firstColumn, List<Parameter> parameters) {
+        String column = key.get(firstColumn).sortKey();
+        Parameter value = key.get(firstColumn).parameter(texts.get(firstColumn));
         String greater = column + " > " + value.placeholder();
         parameters.add(value);
-        if (place == key.size() - 1) {
+        if (firstColumn == key.size() - 1) {
             return greater;
         }
         parameters.add(value);
         return column + " >= " + value.placeholder() + " AND (" + greater + " OR ("
-                + following(texts, place + 1, parameters) + "))";
+                + greaterThanKey(texts, firstColumn + 1, parameters) + "))";
     }
 }

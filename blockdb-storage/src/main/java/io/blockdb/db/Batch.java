@@ -236,8 +236,9 @@ public final class Batch {
             } else if (operation instanceof Operation.Decide decide) {
                 leaves += COMMITTED_ENTRY_BYTES * (1L + decide.parts().size());
             } else if (operation instanceof Operation.EndPart) {
-                leaves += COMMITTED_ENTRY_BYTES; // Count only the outcome record: PartRules separately caps the bytes
-                // that resolved parts add to a block.
+                // Count only the outcome record: PartRules separately caps the bytes that resolved parts add to a
+                // block.
+                leaves += COMMITTED_ENTRY_BYTES;
             } else {
                 boolean committed = operation instanceof Operation.EndTransaction end && end.committed();
                 leaves += committed ? COMMITTED_ENTRY_BYTES : SYSTEM_ENTRY_BYTES;

@@ -235,6 +235,9 @@ public final class BlockDb implements AutoCloseable {
      *
      * @return the function's result in the attempt that committed
      * @throws ConflictException if the last attempt also ended in a conflict; nothing was written
+     * @throws io.blockdb.locks.DeadlockException if the last attempt ended in a deadlock; nothing was written
+     * @throws LockTimeoutException if a lock was not granted within 10 seconds; nothing was written, and there is no
+     *     retry
      * @throws E if the function throws it; nothing was written
      * @throws IOException if a read or the commit fails. The commit can throw any exception of {@link #write}
      */
@@ -832,7 +835,7 @@ public final class BlockDb implements AutoCloseable {
     /**
      * Adds the next signing key to the ledger, and has the old key sign a checkpoint that covers it. The old key keeps
      * signing until {@link #rotateKey(String)}, so you can distribute the new public key first. Calling this again
-     * returns the same key.
+     * returns the same key, unless a newer one has been configured since.
      *
      * <p>The new key is the newest key of {@link Options#signer}, if that is set. Otherwise it is the key in
      * {@link Options#signingKey} if the ledger has never used it, or else a generated key.

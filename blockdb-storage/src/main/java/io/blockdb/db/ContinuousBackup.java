@@ -91,8 +91,8 @@ public final class ContinuousBackup {
     }
 
     /**
-     * Returns the maintenance tasks that run alongside {@link #copy}: packing, repair and erasure. They do nothing
-     * before the first copy, or after {@link #forget} until the writer has reread the bucket.
+     * Returns the maintenance tasks that run alongside {@link #copy}: merging uploads into pack files, repair and
+     * erasure. They do nothing before the first copy, or after {@link #forget} until the writer has reread the bucket.
      */
     public BucketMaintenance maintenance() {
         return maintenance;
@@ -149,8 +149,8 @@ public final class ContinuousBackup {
     }
 
     /**
-     * Uploads the new time stamps from a server's data directory, with its lists of members and of former backups. Call
-     * this only after {@link #copy} has succeeded.
+     * Uploads the new RFC 3161 timestamps from a server's data directory, with its lists of members and of former
+     * backups. Call this only after {@link #copy} has succeeded.
      */
     public void copyStamps(Bucket dataDirectory) throws IOException {
         maintenance.copyFiles(dataDirectory);

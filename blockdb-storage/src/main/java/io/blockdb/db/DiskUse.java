@@ -72,8 +72,8 @@ public record DiskUse(
     }
 
     /**
-     * Returns a warning if the disk will be full within 14 days. Returns null if it will last longer, or if writes are
-     * already rejected.
+     * Returns a warning if the disk will be full within 14 days. Returns null if it will last longer, if no growth was
+     * measured, or if writes are already rejected.
      */
     public @Nullable String warning() {
         long days = secondsLeft() / SECONDS_PER_DAY;

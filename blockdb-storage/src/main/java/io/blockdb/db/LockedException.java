@@ -6,8 +6,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Thrown if a batch conflicts with a prepared cross-shard transaction, and can be retried once that is resolved.
- * Nothing was written. This occurs only in a sharded cluster. Inside the server, it also signals that a batch which may
- * not wait has met a transaction's lock.
+ * Nothing was written. This occurs only in a sharded cluster. It is also thrown there if the keys of a cross-shard read
+ * keep changing.
+ *
+ * <p>Inside any server, it also signals that a batch which may not wait has met a transaction's lock.
  */
 public final class LockedException extends RefusedException {
     private static final long serialVersionUID = 1L;

@@ -96,9 +96,9 @@ public final class MemberFiles {
     }
 
     /**
-     * Resolves a split brain in favour of the history in this directory. This always records a recording gap, even if
-     * the server has not prepared one. The other history may be the only one with new writes, and nothing must be
-     * erased before one of its servers joins.
+     * Resolves a split brain in favour of the history in this directory. Unless the ledger is empty, this stores a
+     * recording gap, even if the server has not prepared one. The gap pauses age-based erasure, because the discarded
+     * history may have had writes, such as a legal hold, that this one lacks.
      *
      * @param head the head of the ledger, or of shard 0 if there are shards; null if the ledger has no block
      */

@@ -276,8 +276,8 @@ public final class Query {
     /**
      * Extracts the projected fields like {@link #select}, but with a size limit that bounds a server's memory use.
      *
-     * @throws SearchLimitException if the extracted fields together are about twice as long as the largest possible
-     *     value
+     * @throws SearchLimitException if the extracted fields together exceed 8 Mi characters. That is possible because a
+     *     field may be nested in another one
      * @hidden
      */
     @Internal

@@ -37,7 +37,7 @@ public final class Restore {
      *
      * @param backup the directory of the backup
      * @param directory the destination, which must be empty or not exist. It can be opened as a database only once the
-     *     restore is complete. A corrupt time stamp is omitted, and listed in the file {@code LOST.jsonl} there
+     *     restore is complete. A corrupt RFC 3161 timestamp is omitted, and listed in the file {@code LOST.jsonl} there
      * @param options the options with which the new database is opened during the restore
      * @param trusted the keys that must have signed every block. Null to use the keys in the backup itself, which
      *     detects corruption but not forgery

@@ -34,7 +34,7 @@ public final class Timings {
         /** The total latency of a batch, from hashing until it is acknowledged. */
         TOTAL,
         /**
-         * A point read: looking up a key's newest entry and reading its value. Reads of keys that have no entry are not
+         * A point read: looking up a key's newest entry and reading its value. Reads of absent keys may not be
          * recorded.
          */
         READ,

@@ -278,7 +278,7 @@ public final class Transaction implements AutoCloseable {
     /**
      * Locks a key exclusively and returns its latest value, or null if it is absent, like SQL's
      * {@code SELECT … FOR UPDATE}. Use this for a key that the transaction will write. Until the transaction ends,
-     * other writes to the key and other calls of this method wait.
+     * other writes to the key and other calls of this method wait, each for up to 10 seconds.
      *
      * @throws ErasedException if the value was erased
      * @throws ConflictException if the key has changed since the transaction's snapshot, and the snapshot cannot be
@@ -381,6 +381,7 @@ public final class Transaction implements AutoCloseable {
      * Buffers a put of a key. In a write-once table, putting the value that the key already has does nothing.
      *
      * @throws DuplicateKeyException if the table is write-once and the key has a different value
+     * @throws ErasedException if the table is write-once and the key's value was erased
      */
     public void put(TableName table, byte[] key, byte[] value) throws IOException {
         put(table, key, value, 0);

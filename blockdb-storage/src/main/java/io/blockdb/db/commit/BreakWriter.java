@@ -44,17 +44,17 @@ final class BreakWriter {
     }
 
     /**
-     * Returns whether a write may skip {@link #writeBefore}: no recording gap is pending, and no server's
-     * authentication setting is being watched.
+     * Returns whether a write may skip {@link #writeBefore}: no recording gap is pending, and none can arise from a
+     * server that has turned authentication on or off ({@link Breaks#watch}).
      */
     boolean isIdle() {
         return breaks.isSettled();
     }
 
     /**
-     * Commits the pending recording gaps ahead of a group of batches, and raises the feature version if they need it.
-     * The version is not raised for a group that reads alone may have caused. After a failure the gaps stay pending,
-     * and the caller still commits the group.
+     * Commits the pending recording gaps ahead of a group of batches, and raises the feature version if the gaps need
+     * that. If every batch of the group may have been caused by a read, the version is not raised, and gaps that need
+     * it stay pending. They also stay pending after a failure, and the caller still commits the group.
      */
     void writeBefore(List<Batch> group) {
         if (isIdle()) {
@@ -96,8 +96,9 @@ final class BreakWriter {
     }
 
     /**
-     * Returns whether a client that only reads can have caused a batch. Such a client can cause a table root, totals,
-     * the end of a transaction without writes and its own first login, each with the feature version that it needs.
+     * Returns whether a client that only reads can have caused a batch. Such a client can cause entries for a table's
+     * Merkle root, for a table's entry and key counts, for the end of a transaction without writes, and for the
+     * client's first single sign-on. Each may come with a raise of the feature version.
      */
     private static boolean mayComeFromReader(Batch batch) {
         return last(batch) instanceof Operation.SetIdentity

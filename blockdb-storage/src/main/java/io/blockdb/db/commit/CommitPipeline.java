@@ -246,8 +246,8 @@ final class CommitPipeline {
     }
 
     /**
-     * Commits one batch as its own group, bypassing the empty queue. The caller must be the group leader, and stops
-     * being it.
+     * Commits one batch as its own group, bypassing the empty queue. The caller must be the group leader, and gives up
+     * that role here.
      */
     private void commitAlone(PendingBatch pending) {
         pending.taken = true;
@@ -421,8 +421,8 @@ final class CommitPipeline {
     }
 
     /**
-     * Commits groups until one has included {@code own}, or a single group if that is null. The caller must be the
-     * group leader, and stops being it.
+     * Commits groups until one has included {@code own}, or a single group if {@code own} is null. The caller must be
+     * the group leader, and gives up that role here.
      */
     private void lead(@Nullable PendingBatch own) {
         try {
@@ -474,8 +474,9 @@ final class CommitPipeline {
     }
 
     /**
-     * Returns how much of a block a group fills, in percent and rounded up: the largest of its shares of the limits on
-     * entries, bytes and unique claims. A group with a verified batch needs a whole block.
+     * Returns how much of a block a group fills, in percent and rounded up. A block has limits on entries, bytes and
+     * unique keys claimed, and the fullest of the three counts. A group needs a whole block if an author will verify
+     * one of its commits.
      */
     private int shareOfBlock(List<PendingBatch> group) {
         double entries = 0;

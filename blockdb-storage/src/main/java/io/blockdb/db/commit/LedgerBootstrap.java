@@ -29,12 +29,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates a new ledger: generates its id and, unless one is configured, its first signing key. Then commits block 0,
- * which records the feature version and the public key.
+ * Creates a new ledger: generates its id and, unless a signing key is configured, its first signing key. Then commits
+ * block 0, which records the feature version and the public key.
  *
- * <p>The private key is written to disk before the block that names it. So is the file {@code keys/ANCHOR}, which
- * records that nothing was signed yet. A crash in between leaves a key without a ledger, which the next bootstrap
- * renames. Keys are never deleted, because their ledger may come back, for example from a backup.
+ * <p>The private key is written to disk before block 0. So is the file {@code keys/ANCHOR}, which records that nothing
+ * was signed yet. A crash in between leaves these files without a ledger, and the next bootstrap renames them. Keys are
+ * never deleted, because their ledger may come back, for example from a backup.
  */
 public final class LedgerBootstrap {
     private static final Logger LOG = LoggerFactory.getLogger(LedgerBootstrap.class);
@@ -58,7 +58,8 @@ public final class LedgerBootstrap {
     }
 
     /**
-     * Creates the ledger. If that fails, closes the database, because no caller has received it yet and could do so.
+     * Creates the ledger. If that fails, closes the database, because the application has not received the database yet
+     * and cannot close it.
      */
     public void runOrClose(Closeable database) throws IOException {
         try {

@@ -18,11 +18,11 @@ import java.util.Objects;
 
 /**
  * The puts of a batch that violate the constraints ("rules") of their tables, according to this replica's current
- * state. The batch is proposed despite violations. Only when it is applied is it known whether a constraint is still
- * current, and whether the batch repeats an earlier one.
+ * state. The batch is proposed despite violations, because a constraint may change meanwhile, and the batch may repeat
+ * an earlier one. Both are known only when the batch is applied.
  *
- * @param entries the number of ledger entries from which the constraints were read; 0 if none of the tables has ever
- *     had one
+ * @param entries the ledger's entry count when the constraints were read; 0 if none of the tables has ever had a
+ *     constraint
  * @param messages the error message of each violating put, by its index in the batch
  */
 record RuleViolations(long entries, Map<Integer, String> messages) {

@@ -52,8 +52,7 @@ public final class TableCreationPlan {
         exists = declared != null;
         TableInfo wanted = new TableInfo(create.table(), create.policy(), create.erasable(), true);
         if (declared != null && !TablesTable.parse(key, declared).equals(wanted)) {
-            return; // The table exists with another policy or erasability. Applying the creation rejects it with the
-            // reason.
+            return; // Another policy or erasability: the creation is rejected when it is applied.
         }
         for (Operation property : requested.subList(1, requested.size())) {
             if (property instanceof Operation.SetRetention set) {
@@ -85,8 +84,8 @@ public final class TableCreationPlan {
         if (set.keep() != UNCHANGED && set.keep() != current.keep().toSeconds()) {
             boolean fits = current.eraseAfter().isZero()
                     || set.keep() <= current.eraseAfter().toSeconds();
-            // A keep longer than erase_after is proposed, to be rejected with the reason. The exception is a request
-            // whose own new erase_after was withheld: it only gets a reported difference.
+            // A keep period longer than erase_after is still proposed, so that the writer gets a rejection with the
+            // reason. But if the request's own erase_after could not be set, keep is only reported as a difference.
             if (set.keep() > current.keep().toSeconds() && (fits || !withheld)) {
                 keep = set.keep();
                 applied.add("keep");

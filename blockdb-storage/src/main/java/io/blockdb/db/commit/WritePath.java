@@ -302,8 +302,8 @@ public final class WritePath {
     }
 
     /**
-     * Returns whether a write could fork a cluster's ledger. That is so for a member or a restored cluster backup that
-     * is opened standalone, because other members may have survived with more blocks.
+     * Returns whether a write could fork a cluster's ledger. That is so if a member's directory or a restored backup of
+     * a cluster is opened standalone, because other members may have survived with more blocks.
      */
     private boolean mayFork() throws IOException {
         return replication instanceof OfflineMemberReplication
@@ -359,10 +359,10 @@ public final class WritePath {
     }
 
     /**
-     * Returns the schema changes without any that turn proofs off for a table that was never proved. Such a change has
-     * no effect, and must not raise the feature version.
+     * Returns the schema changes, leaving out any that turns state proofs off for a table that never had them. Such a
+     * change has no effect, and must not raise the feature version.
      *
-     * @throws RefusedException if that is the only change
+     * @throws RefusedException if such a change is the only one
      * @throws IllegalArgumentException if a constraint cannot be parsed
      */
     public List<Operation> needed(List<Operation> definitions) throws IOException {

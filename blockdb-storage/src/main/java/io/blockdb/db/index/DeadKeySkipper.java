@@ -9,16 +9,16 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Speeds up one cursor's way over a run of dead (deleted or expired) keys. The cursor reports each dead key that it
- * passes. The skipper lets it jump over the ranges that {@link DeadRanges} has recorded, and records long new runs
- * there.
+ * Lets one cursor pass quickly over a run of dead (deleted or expired) keys. The cursor reports each dead key that it
+ * passes. The skipper returns a jump target if {@link DeadRanges} has a range with that key, and records long new runs
+ * in {@link DeadRanges}.
  *
  * <p>Threading: not thread-safe.
  */
 public final class DeadKeySkipper implements Closeable {
     /**
-     * {@link DeadRanges} is first searched at this many dead keys in a row, and then after every
-     * {@link #LOOKUP_INTERVAL} more.
+     * The number of dead keys in a row at which {@link DeadRanges} is first searched. The search is repeated after
+     * every {@link #LOOKUP_INTERVAL} more keys.
      */
     private static final int FIRST_LOOKUP_AT = 4;
 
@@ -119,8 +119,8 @@ public final class DeadKeySkipper implements Closeable {
     }
 
     /**
-     * Begins to track a new run at a bound, and returns that bound. The cursor must seek to it next, so that it sees
-     * all writes from before the tracking began.
+     * Begins a new run of dead keys at a bound, starts to track writes to the run, and returns the bound. The cursor
+     * must seek to the bound next, so that it sees all writes from before the tracking began.
      */
     private byte[] begin(byte[] bound) {
         close();

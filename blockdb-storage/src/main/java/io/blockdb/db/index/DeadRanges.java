@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  * step over every key ever removed from it.
  *
  * <p>In a range, the newest entry of each key is a tombstone or has expired. When a key is written, it is cut out of
- * its range before readers see the write. A snapshot can use a range if it includes the newest entries of all its keys,
- * and if its time is at or after all their expiry times.
+ * its range before readers see the write. A snapshot can use a range if the snapshot includes all those entries, and
+ * none of them expires after the snapshot's time.
  *
- * <p>A delete cuts its key out just as a put does. A delete can be accepted for a key that has expired for a cursor,
- * but not yet by the clock of the proposer. The conditions of a batch rely on {@link Range#newest}, and must see that
- * delete on every member.
+ * <p>A delete cuts its key out just as a put does. A key in a range can still be deleted, because the proposer's clock
+ * may be behind the time at which a cursor found the key expired. The conditions of a batch rely on
+ * {@link Range#newest}, and must see that delete on every member.
  *
  * <p>A cursor discovers a range by stepping over it ({@link DeadKeySkipper}). Keys may be written concurrently, so the
  * cursor first registers a {@link PutTracker}. Later writes are checked against the range that the cursor finds, and
@@ -250,9 +250,9 @@ public final class DeadRanges {
     }
 
     /**
-     * Merges the new range at position {@code at} with adjacent ranges, unless they have more than twice as many keys.
-     * So a table that is used as a queue needs few ranges, while the large ones keep their old sequences and stay
-     * usable for older snapshots.
+     * Merges the new range at position {@code at} with its adjacent ranges, except those with more than twice as many
+     * keys. A table that is used as a queue then needs few ranges. A large range is not merged, because it would get a
+     * newer sequence and become unusable for older snapshots.
      */
     private static void joinNeighbours(List<Range> all, int at) {
         Range joined = all.get(at);

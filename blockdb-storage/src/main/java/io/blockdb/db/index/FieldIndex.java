@@ -162,10 +162,7 @@ public final class FieldIndex implements AutoCloseable {
         return new FieldIndex(root, options, primary, ledger, found, stored.number());
     }
 
-    /**
-     * xnl] Deletes the SSTables that {@link #writeAhead} has written and {@link #commitAhead} has not added to the
-     * manifest.
-     */
+    /** Deletes the directory of a secondary index with all its files. The index must not be open. */
     public static void delete(FileSystem fileSystem, Path root) throws IOException {
         new FieldIndexFiles(fileSystem, root).deleteAll();
     }
@@ -293,7 +290,8 @@ public final class FieldIndex implements AutoCloseable {
             disk.write(next);
             uncommitted.clear();
             version = next;
-            // Switch to a new memtable. Open cursors then notice that they lack entries, and record no dead ranges.
+            // Switch to a new memtable. Open cursors lack the new SSTables, and the switch stops them from recording
+            // ranges of dead keys.
             index.adopt(next, new IndexState(index.state().tables()));
             reached = end;
             erased.forgetBelow(end.entries());
@@ -302,7 +300,9 @@ public final class FieldIndex implements AutoCloseable {
         }
     }
 
-    /** Deletes the files of {@link #writeAhead} that were not committed. */
+    /**
+     * Deletes the SSTables that {@link #writeAhead} has written and {@link #commitAhead} has not added to the manifest.
+     */
     void dropAhead() {
         files.lock();
         try {
@@ -444,7 +444,8 @@ public final class FieldIndex implements AutoCloseable {
                 return true;
             }
             Compaction compaction = picker.pick(version);
-            // Rewrite marked inputs first. Otherwise their erased entries would move into outputs that are not marked.
+            // First rewrite the inputs that are marked as having erased entries. A compaction would move those entries
+            // into outputs that are not marked.
             for (SstableInfo file; compaction != null && (file = erased.firstMarked(compaction.inputs())) != null; ) {
                 rewrite(file);
                 compaction = picker.pick(version);
@@ -500,8 +501,9 @@ public final class FieldIndex implements AutoCloseable {
     }
 
     /**
-     * Marks for rewriting the SSTables that have data from a value that is being erased, and keeps that data out of new
-     * files. After the last value of a round of erasures, call {@link #rewriteNextMarked} until it returns false.
+     * Marks the SSTables that have data from a value that is being erased, so that they get rewritten. Also keeps that
+     * data out of new files. After marking the last value of a round of erasures, call {@link #rewriteNextMarked} until
+     * it returns false.
      *
      * @param sequence the sequence of the ledger entry whose value is erased
      * @param pairs the index entries that were derived from that value; null if they are unknown

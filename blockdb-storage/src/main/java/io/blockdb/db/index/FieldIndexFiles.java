@@ -44,9 +44,9 @@ final class FieldIndexFiles {
     private static final String SALTED = "SALTED";
 
     /**
-     * The name of an empty marker file beside the manifest, which exists if an index on times uses version 3 of the key
-     * encoding. An older release deletes it before adding entries, as it does every file that the manifest does not
-     * list.
+     * The name of an empty marker file beside the manifest. It exists if the index has a time field and uses version 3
+     * of the key encoding. An older release deletes the marker before it adds entries, because the manifest does not
+     * list the marker.
      */
     private static final String VERSION_3 = "VERSION-3";
 
@@ -58,8 +58,8 @@ final class FieldIndexFiles {
     private volatile boolean salted;
 
     /**
-     * Whether the index is on times and predates version 3 of the key encoding. It may then lack entries for some time
-     * formats, and must be rebuilt.
+     * Whether the index has a time field and predates version 3 of the key encoding. The index may then lack entries
+     * for some time formats, and must be rebuilt.
      */
     private final boolean outdated;
 

@@ -14,11 +14,12 @@ import java.util.function.IntConsumer;
  * memtables of the primary index shrink by the amount in use here.
  *
  * <p>Half of this budget is for the indexes' memtables, in equal shares. The other half is for two large
- * {@link FieldIndexUpdate updates} with two buffers each: one of a unique index, because writes wait for those, and one
- * of any other index.
+ * {@link FieldIndexUpdate updates} with two buffers each. One of the two is reserved for unique indexes, because writes
+ * wait for their updates.
  *
- * <p>Databases with the same {@code Resources} share one instance. Any other database has its own, whose part of the
- * quarter is proportional to its number of indexes. So the limits change as indexes are opened and closed.
+ * <p>Databases with the same {@code Resources} share one instance. Any other database has its own instance, which gets
+ * a part of the quarter in proportion to the database's number of indexes. So the limits change as indexes are opened
+ * and closed.
  *
  * <p>Threading: thread-safe.
  */
@@ -26,7 +27,10 @@ public final class FieldIndexMemory {
     private static final long BYTES_MIN = 1 << 20;
     private static final long WAIT_MILLIS = 100;
 
-    /** The work that a wait of {@link #WAIT_MILLIS} is charged as, in index entries. */
+    /**
+     * The amount of work that is charged for each wait of {@link #WAIT_MILLIS}. One unit is the cost of adding one
+     * index entry.
+     */
     private static final int WAIT_WORK = 500;
 
     private final Totals totals;

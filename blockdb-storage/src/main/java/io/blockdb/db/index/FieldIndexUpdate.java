@@ -32,8 +32,8 @@ public final class FieldIndexUpdate implements Closeable {
     private static final long SMALL_BYTES_MAX = 128 << 10;
 
     /**
-     * The ledger bytes after which an update should end, so that other indexes get their turn. It also ends when its
-     * third buffer is nearly full.
+     * The number of ledger bytes after which an update should end, so that other indexes get their turn. An update
+     * should also end when its third buffer is nearly full.
      */
     private static final long LEDGER_BYTES_MAX = 32 << 20;
 
@@ -75,8 +75,8 @@ public final class FieldIndexUpdate implements Closeable {
     }
 
     /**
-     * Indexes the puts in the next part of the table's scan. Returns false if the index is being closed, or is
-     * read-only and has used up its memory.
+     * Indexes the puts in the next portion of a scan of the table's ledger entries. Returns false if the index is being
+     * closed, or is read-only and has used up its memory.
      */
     public boolean add(TableScanner.Part part, ErasedValues erased) throws IOException {
         ledgerBytes += part.bytes();
@@ -155,13 +155,17 @@ public final class FieldIndexUpdate implements Closeable {
     }
 
     /**
-     * Returns whether the update has done enough, so that the caller should finish it instead of adding another part.
+     * Returns whether the update has done enough, so that the caller should finish it instead of calling {@link #add}
+     * again.
      */
     public boolean isLong() {
         return ledgerBytes > LEDGER_BYTES_MAX || writtenBytes + bufferBytes > bufferBytesMax * 11 / 4;
     }
 
-    /** Adds the collected entries to the index, and advances its watermark to {@code end}, the end of the last part. */
+    /**
+     * Adds the collected entries to the index, and advances its watermark to {@code end}, the ledger point up to which
+     * the table was scanned.
+     */
     public void finish(LedgerPoint end) throws IOException {
         if (index.isReadOnly() || !large || (writtenBytes == 0 && bufferBytes <= memory.share())) {
             if (index.mustFlush()) {

@@ -102,10 +102,7 @@ public final class IndexMaintenance {
      */
     private final Set<Long> inDoubtFiles = new HashSet<>();
 
-    /**
-     * The exclusive end of the sequences whose erasures were carried out but are not recorded in the manifest yet; -1
-     * if there are none.
-     */
+    /** The sequence below which all erasure entries have been carried out; -1 once the manifest records that. */
     private long erasedThrough = -1;
 
     /**
@@ -443,7 +440,7 @@ public final class IndexMaintenance {
             // Write a manifest first, so that SSTables without a manifest always mean that the manifest was lost.
             commit(IndexVersion.begun(), null);
         }
-        // Sync the ledger and save the spans before writing the SSTable, so that a failure leaves no orphaned file.
+        // Sync the ledger and save the tables' sequence ranges first, so that a failure leaves no orphaned SSTable.
         ledger.sync();
         assert ledger.syncedBlocks() >= frozen.reached().blocks() : "the index would outlive its blocks";
         index.tableSpans().save(ledger, frozen.reached());

@@ -151,7 +151,10 @@ public final class IndexValue {
         return expiresAt;
     }
 
-    /** Returns the time from which an entry that {@link #hides} its key does so: its expiry time, or 0 for a delete. */
+    /**
+     * Returns the time from which a tombstone or an expired entry makes its key absent: the expiry time in microseconds
+     * since the epoch, or 0 for a tombstone.
+     */
     public long expiredAt() {
         return isDelete() ? 0 : expiresAt;
     }
@@ -172,22 +175,21 @@ public final class IndexValue {
         return location;
     }
 
-    /** A copy of the inline value. */
+    /** Returns a copy of the inline value. */
     public byte[] inlineValue() {
         return Arrays.copyOfRange(array, valueOffset, valueOffset + valueLength);
     }
 
-    /** The value, read from the ledger if it is not inline. */
+    /** Returns the value, which is read from the ledger if it is not inline. */
     public byte[] read(Ledger ledger) throws IOException {
         return location == null ? inlineValue() : ledger.value(location).value();
     }
 
-    /** Length of the value in bytes. */
+    /** Returns the length of the value in bytes. */
     public int valueLength() {
         return location != null ? location.valueLength() : valueLength;
     }
 
-    /** Whether the inline value equals {@code other}. */
     public boolean inlineValueEquals(byte[] other) {
         return Arrays.equals(array, valueOffset, valueOffset + valueLength, other, 0, other.length);
     }

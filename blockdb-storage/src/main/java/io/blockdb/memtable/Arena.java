@@ -15,8 +15,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * for the G1 collector (half a region, at least 512 KiB), which would take whole regions. Only a value above 64 KiB
  * gets its own slab, of exactly its size.
  *
- * <p>Threading: one writer allocates. A reader may use any handle that the writer published with a release store and
- * that it read with an acquire load, because the slabs and the arrays that list them are written before that.
+ * <p>Threading: one writer allocates, and publishes each handle with a release store. A reader may use any handle that
+ * it has read with an acquire load, because the slabs and the arrays that list them are written before the handle is
+ * published.
  */
 final class Arena {
     private static final int WORD_BITS = 15;

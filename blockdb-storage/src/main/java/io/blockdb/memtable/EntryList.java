@@ -97,14 +97,15 @@ final class EntryList {
     }
 
     /**
-     * Adds the unhashed {@link #tail} to the hash table. All its slots are prefetched first, so that their cache misses
-     * overlap.
+     * Adds the unhashed {@link #tail} to the hash table. The hash slots of all its keys are prefetched first, so that
+     * the cache misses overlap.
      */
     private void hashTail() {
         if (tailLength == 0) {
             return;
         }
-        // The entry being inserted may lie inside the tail, uncounted. The caller hashes it again, which is harmless.
+        // The entry being inserted may lie inside the tail, although tailLength omits it. The caller then hashes it
+        // again, which is harmless.
         int[] nodes = new int[tailLength + 1];
         int count = 0;
         for (int node = tail.getPlain(); node != NONE; node = next(node)) {
@@ -172,10 +173,7 @@ final class EntryList {
         return hashes;
     }
 
-    /**
-     * Returns the node of a key with the highest sequence, or {@link #NONE} if the key is absent. Any thread may call
-     * this.
-     */
+    /** Returns a key's newest node, or {@link #NONE} if the key is absent. Any thread may call this. */
     private int newest(byte[] key) {
         return mayBeInTail(key)
                 ? searchNewest(key)

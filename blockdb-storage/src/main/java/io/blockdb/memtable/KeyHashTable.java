@@ -87,10 +87,7 @@ final class KeyHashTable {
         return (int) (hash * 0xd6e8feb86659fd93L >>> 32);
     }
 
-    /**
-     * Returns the node of a key with the highest sequence, or {@link EntryList#NONE} if the key is absent. Any thread
-     * may call this.
-     */
+    /** Returns a key's newest node, or {@link EntryList#NONE} if the key is absent. Any thread may call this. */
     int newest(int hash, byte[] key, int offset, int length) {
         long[] slots = bucket(directory, hash).slots;
         int mask = slots.length - 1;

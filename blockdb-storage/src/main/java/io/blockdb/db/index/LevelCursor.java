@@ -124,8 +124,8 @@ public final class LevelCursor implements EntryCursor {
     }
 
     private boolean endsBefore(byte[] largestKey, byte[] key) {
-        // Every file overlaps this table's keys, so if its largest key has another table prefix, it sorts after all of
-        // them.
+        // Every file overlaps this table's key range. So a largest key that belongs to another table sorts after all
+        // keys of this table.
         return table.isPrefixOf(largestKey, 0, largestKey.length)
                 && Arrays.compareUnsigned(largestKey, table.indexPrefixLength(), largestKey.length, key, 0, key.length)
                         < 0;

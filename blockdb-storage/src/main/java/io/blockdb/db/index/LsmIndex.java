@@ -51,8 +51,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LsmIndex implements AutoCloseable {
     /**
-     * The maximum number of memtables that a read-only database fills with blocks that the SSTables lack. A writer with
-     * the same settings has fewer unflushed memtables.
+     * The maximum number of memtables in a read-only database, which fills them with the blocks that the SSTables lack.
+     * That is more than a writer with the same settings leaves unflushed.
      */
     public static final int READ_ONLY_MEMTABLES_MAX = 8;
 

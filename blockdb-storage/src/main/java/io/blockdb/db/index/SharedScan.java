@@ -10,14 +10,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Schedules the ledger scans of many tables so that they share their reads, although each scan is at a different
- * position.
+ * Schedules the ledger scans of many tables so that they share their reads. The scans are at different positions in the
+ * ledger, and all run up to the same goal.
  *
  * <p>The scan that is furthest behind leads a group. Another scan joins the group if it is closer to the leader than to
- * the goal. Each round reads one window of blocks per group, and the members whose position is in the window take their
- * entries from the cache. The other members wait until the window reaches them. So no scan takes more than twice as
- * long as it would alone. Each group has less than half as far to go as the one behind it, so all groups together read
- * at most twice what the slowest scan needs.
+ * the goal. In each round a group reads one window, a run of consecutive blocks, into the cache. The scans whose
+ * position is in the window take their entries from there, and the group's other scans wait until the window reaches
+ * them. So no scan takes more than twice as long as it would alone. Each group has less than half as far to go as the
+ * group behind it, so all groups together read at most twice what the slowest scan needs.
  *
  * <p>Threading: not thread-safe, except for {@link #hasFailed}.
  *
@@ -25,14 +25,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SharedScan<T> {
     /**
-     * The largest group whose scans read independently instead of window by window. Long steps build secondary indexes
-     * and the sorted runs of proved tables much faster.
+     * The maximum number of scans in a group that still read independently, without stopping at the end of each shared
+     * window. Secondary indexes and the files of proved tables are built much faster without those stops.
      */
     private static final int UNSHARED_MAX = 3;
 
     private final TableScanner scanner;
 
-    /** The scans whose step failed in the last round. No other scan joins a group that one of them would lead. */
+    /** The scans that failed in the last round. Such a scan leads no other scan, so that it cannot hold one back. */
     private volatile Set<T> failed = Set.of();
 
     /**

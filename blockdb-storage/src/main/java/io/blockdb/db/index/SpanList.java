@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An approximate set of sequences, stored as at most {@value #SPANS_MAX} ascending spans. It contains every sequence
- * that was added, and may contain others: when the list is full, two neighbouring spans are merged. They are the two
- * whose gap is smallest relative to its age, so the newest part of the set stays exact.
+ * that was added, and may contain others, because a full list closes the gap between two spans. It closes the gap that
+ * is smallest relative to its distance from the newest sequence, so the newest part of the set stays exact.
  *
  * <p>Threading: not thread-safe.
  */

@@ -26,9 +26,9 @@ import org.slf4j.LoggerFactory;
  * Counts the versions of an {@link LsmIndex} that use each SSTable, and deletes a file when its count reaches zero. In
  * a read-only database it also keeps the files open, because a writer in another process may delete them.
  *
- * <p>The last user of a version may be any reader, or the committer while it looks up a key. Deleting the inputs of a
- * compaction can take hundreds of milliseconds. So that is left to a background task, if the index has one
- * ({@link #deleteInBackground}).
+ * <p>The last user of a version may be any reader, or the committer while it looks up a key. These threads should not
+ * spend hundreds of milliseconds on deleting the inputs of a compaction. So a background task deletes the files, if the
+ * index has such a task ({@link #deleteInBackground}).
  *
  * <p>Threading: thread-safe.
  */

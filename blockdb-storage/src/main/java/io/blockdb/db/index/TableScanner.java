@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TableScanner {
     /**
-     * The maximum number of entries of a table whose positions are looked up in the primary index, where the spans are
-     * unknown. For a larger table, the unknown ranges are scanned in full.
+     * The maximum number of a table's entries that are looked up in the primary index, to learn their sequences in
+     * ledger ranges for which {@link TableSpans} has no record. For a larger table, those ranges are scanned in full.
      */
     private static final int SEARCHED_ENTRIES_MAX = 10_000;
 
@@ -35,8 +35,8 @@ public final class TableScanner {
     private final ChunkCache chunks;
 
     /**
-     * The last point that {@link #pointAt} read from the ledger. All tables of a round request the same point, and each
-     * would otherwise read its block.
+     * The last point that {@link #pointAt} read from the ledger. The scans of many tables request the same point, and
+     * each would otherwise read the block again.
      */
     private volatile LedgerPoint lastPoint = Ledger.GENESIS;
 

@@ -262,7 +262,8 @@ public final class Admin {
      * Makes the server verify its ledger, like {@link BlockDbClient#verify}, but does not send the remembered
      * checkpoint.
      *
-     * @param scope the part of the ledger to verify, and any checkpoints to compare it with
+     * @param scope the part of the ledger to verify, and any checkpoints to compare it with. The public keys of the
+     *     first checkpoint are used for all of them
      * @param longest the timeout of each attempt
      */
     public VerifyResult verify(VerifyScope scope, Duration longest) {

@@ -74,7 +74,8 @@ public final class Batch {
      * {@link RefusedException#isConditionFailed} is true.
      *
      * @param key a key that the batch writes
-     * @param sequence the sequence number of the revision that you read
+     * @param sequence the sequence number of the revision that you read. If its value was erased, pass the erasure's
+     *     sequence number instead
      * @throws IllegalArgumentException if the sequence number is below 1, or the key already has a different condition
      */
     public Batch expect(Key key, long sequence) {

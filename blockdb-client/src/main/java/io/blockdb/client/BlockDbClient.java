@@ -107,7 +107,8 @@ public final class BlockDbClient implements AutoCloseable {
 
     /**
      * Writes a value under a key, and waits until the write is durable. In a write-once table, putting the same value
-     * again returns the original commit.
+     * again returns the original commit, provided that the caller may read the table. Otherwise it is rejected as a
+     * duplicate key, so that values cannot be guessed.
      *
      * @throws RefusedException if the server rejects the write, for example because a write-once key already has
      *     another value ({@link RefusedException#isDuplicateKey}). Nothing was written
@@ -299,7 +300,8 @@ public final class BlockDbClient implements AutoCloseable {
     /**
      * Creates a table, and returns its properties. Creating it again with the same properties has no effect.
      *
-     * @throws RefusedException if the table exists with other properties, or already has entries
+     * @throws RefusedException if the table exists with other properties, or if the policy is versioned and the table
+     *     is {@code default} or already has entries
      */
     public Table createTable(Table table) {
         TablePolicy policy = TablePolicy.valueOf(table.policy().name());

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param ledgerId the ledger that holds the write; with shards, the ledger of the first operation
  * @param sequence the sequence number of the first entry. The write's other entries in this ledger have the following
  *     numbers
- * @param operations the number of puts and deletes in the write
+ * @param operations the number of puts and deletes in the write; 1 for {@link Transaction#commit}, whose result is the
+ *     position of the commit record
  * @param height the height of the block that contains the first entry
  * @param blockHash the hash of that block
  * @param timestamp the block's time, in microseconds since the Unix epoch

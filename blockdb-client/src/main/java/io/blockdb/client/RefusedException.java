@@ -64,7 +64,10 @@ public final class RefusedException extends BlockDbClientException {
         return problem.error();
     }
 
-    /** Returns whether a key of a write-once table already has another value. Most callers need to handle this case. */
+    /**
+     * Returns whether a key of a write-once table already has another value. For a caller who may not read the table,
+     * this is also true if the value is the same. Most callers need to handle this case.
+     */
     public boolean isDuplicateKey() {
         return error().equals("DuplicateKey");
     }
@@ -112,8 +115,9 @@ public final class RefusedException extends BlockDbClientException {
     }
 
     /**
-     * Returns the sequence number of the newest revision of the key whose condition failed. Returns -1 if that key is
-     * absent, or if the request was rejected for another reason.
+     * Returns the sequence number of the newest revision of the key whose condition failed, or that of the erasure if
+     * that revision's value was erased. Returns -1 if that key is absent, or if the request was rejected for another
+     * reason.
      */
     public long currentSequence() {
         return problem.currentSequence();

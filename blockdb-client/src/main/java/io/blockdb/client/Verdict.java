@@ -36,8 +36,8 @@ public record Verdict(List<VerifierKey> keys, Map<LedgerId, Long> heights, Set<C
          */
         TIME("The time is unproved: the server has chosen the block."),
         /**
-         * The block for the requested timestamp is the newest that the server has shown, so nothing proves that no
-         * further block precedes that time.
+         * The block for the requested timestamp is the newest that the server has shown, so the server may be hiding a
+         * later block from before that time.
          */
         LAST_BLOCK("No later block was shown."),
         /**

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A write compares the proofs with what was sent, and needs only write permission. A {@link RefusedException} for a
  * write is the server's unproved assertion. If anything fails after the server has acknowledged the write, the call
  * throws an {@link OutcomeUnknownException} whose cause describes the failure. Resend such a write only with that
- * exception's idempotency key.
+ * exception's idempotency key. Repeating a put in a table that was never explicitly created cannot be proved, and is
+ * {@linkplain RefusedException#isDuplicateKey rejected as a duplicate key}.
  *
  * <p>A read throws an {@link UnprovedException}, a {@link StaleCheckpointException} or a
  * {@link LedgerConflictException} if its proofs fail a check. A point in time that the server lacks causes a

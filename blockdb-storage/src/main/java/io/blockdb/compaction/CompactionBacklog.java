@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
  * during a long compaction, and writers keep a steady rate.
  */
 public final class CompactionBacklog {
-    /** The backlog that a level below level 0 contributes when it has twice its target size. */
+    /** The backlog that level 1 or a deeper level contributes when it has twice its target size. */
     private static final double EXCESS_WEIGHT = 0.06;
 
     /**
-     * The maximum backlog that the levels below level 0 contribute. It is under 0.5, so writes continue while a large
-     * old excess is compacted.
+     * The maximum backlog that level 1 and the deeper levels contribute. It is under 0.5, where throttling begins, so
+     * these levels alone never slow writes, however far they exceed their target sizes.
      */
     private static final double DEEPER_MAX = 0.45;
 

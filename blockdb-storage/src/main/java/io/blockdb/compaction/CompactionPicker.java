@@ -37,17 +37,19 @@ public final class CompactionPicker {
     private static final int LAST_LEVEL = IndexVersion.LEVELS - 1;
 
     /**
-     * The bytes of compaction that one read justifies. The extra level-0 files cost a read less time than compacting
-     * that much takes, but a caller waits for the read.
+     * How many bytes of an early level-0 compaction each read pays for. Compacting that much takes longer than a read
+     * loses to the extra level-0 files. But a caller waits for the read, while the compaction runs in the background.
      */
     private static final int BYTES_PER_READ = 256;
 
-    /** The minimum number of reads that trigger a compaction, which costs several fsyncs however small it is. */
+    /**
+     * The minimum number of reads before level 0 is compacted early. Even the smallest compaction costs several fsyncs.
+     */
     private static final int READS_MIN = 100_000;
 
     /**
-     * The multiple of its target size at which a deeper level takes priority even over an urgent level 0. Otherwise it
-     * could starve.
+     * The multiple of its target size at which a deeper level is compacted first, even if level 0 has so many files
+     * that writes are throttled. Otherwise the deeper level could starve.
      */
     private static final int FILL_MAX = 8;
 
@@ -114,7 +116,7 @@ public final class CompactionPicker {
 
     /**
      * Returns the number of reads of a version after which it pays to compact level 0 early, because each read searches
-     * all its files. Returns 0 if it never pays.
+     * all level-0 files. Returns 0 if it never pays.
      */
     public static long readsWorthCompacting(IndexVersion version) {
         int runs = version.level(0).size() + Math.min(1, version.level(1).size());

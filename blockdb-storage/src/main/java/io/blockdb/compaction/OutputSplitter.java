@@ -6,8 +6,9 @@ import java.util.List;
 
 /**
  * Decides where the output files of a compaction end. An output ends at the full size, or when it overlaps too many
- * bytes of grandparents (the files one level below the output level). It ends earlier at the end of a grandparent.
- * Otherwise two outputs would overlap that grandparent, and their compactions would rewrite it twice.
+ * bytes of grandparents (the files one level below the output level). An output may also end early, at the end of a
+ * grandparent. That keeps two outputs from overlapping the same grandparent, which their compactions would rewrite
+ * twice.
  *
  * <p>Threading: not thread-safe.
  */

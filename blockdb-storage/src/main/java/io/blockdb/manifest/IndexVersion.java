@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IndexVersion {
     /**
-     * The number of levels. The last level has no size limit. With the default settings, the level above it has a
+     * The number of levels. The last level has no size limit. With the default settings, the second-to-last level has a
      * target size of 2.5 TB.
      */
     public static final int LEVELS = 7;

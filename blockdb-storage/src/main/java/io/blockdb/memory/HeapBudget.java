@@ -11,8 +11,8 @@ public record HeapBudget(long heap) {
     public static final HeapBudget PROCESS = new HeapBudget(Runtime.getRuntime().maxMemory());
 
     /**
-     * The heap that classes, batches and a compaction need regardless of the caches. In a very small heap, that is more
-     * than the third which memtables and page caches would leave.
+     * The heap bytes that classes, batches and a compaction need regardless of the caches. Memtables and page caches
+     * normally take a third of the heap each, but get less if the last third would be smaller than this.
      */
     private static final long RESERVE = 24 << 20;
 

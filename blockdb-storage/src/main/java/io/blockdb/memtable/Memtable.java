@@ -151,8 +151,8 @@ public final class Memtable {
 
     /**
      * Returns the bytes that the entries use, including overhead and reserved space. {@code memtable_size_limit}
-     * applies to this number. It is 0 for an empty memtable, never decreases, and grows in steps of little more than
-     * 256 KiB, unless a value is longer. Any thread may call this.
+     * applies to this number. It is 0 for an empty memtable, and never decreases. It grows mostly by whole slabs, which
+     * have up to 256 KiB unless a value is longer. Any thread may call this.
      */
     public long memoryBytes() {
         return arena.allocatedBytes();

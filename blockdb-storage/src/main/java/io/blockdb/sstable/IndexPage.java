@@ -21,8 +21,8 @@ final class IndexPage extends SstablePage {
     final @Nullable SstablePage[] children;
 
     /**
-     * The common prefix of all separators except the last, which is excluded because at the end of a file it has a
-     * single byte.
+     * The common prefix of all separators except the last. The last separator of a file has a single byte, and would
+     * shorten the prefix to almost nothing.
      */
     private final byte[] prefix;
 

@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
  * hand last passed it, and evicts it otherwise. Unlike with LRU, a hit only sets a flag, so reads take no lock. Pages
  * that are read only once are evicted before those that are read again.
  *
- * <p>A full cache {@linkplain #admits admits} only a small fraction of the missed pages, so a page that is read often
- * soon gets in. Random reads of a large index then do not evict its Bloom filters, and create little garbage.
+ * <p>A full cache {@linkplain #admits admits} only a small fraction of the missed pages. So random reads of a large
+ * index do not evict its Bloom filters, and create little garbage. A page that is read often still gets in soon.
  *
  * <p>A cached page is also stored in a <i>shortcut</i>: a slot in an array of its parent page or, for a filter chunk,
- * of its SSTable. Readers get it from there without a hash lookup, and eviction clears the slot.
+ * of its SSTable. Readers get the page from there without a hash lookup, and eviction clears the slot.
  *
  * <p>The pages are sharded into segments by hash. Each segment has its own lock, hand and share of the capacity.
  * Lookups never take that lock. A page larger than a segment's share is not cached.

@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Sstable implements Closeable {
     /**
-     * The number of sampled keys in a row that must pass the Bloom filter before gets skip it as useless. A get that
-     * finds nothing enables it again.
+     * After this many sampled keys in a row have passed the Bloom filter, lookups stop probing the filter, because it
+     * excludes nothing. They resume when a lookup finds no entry.
      */
     private static final int PASSES_BEFORE_SKIPPING = 32;
 
@@ -282,10 +282,7 @@ public final class Sstable implements Closeable {
         }
     }
 
-    /**
-     * Caps a sequence at the highest valid one. A search must do so, because the separators between different keys rely
-     * on it.
-     */
+    /** Caps the sequence of a search target at the highest one that an SSTable can contain. */
     static long clamp(long sequence) {
         return Math.min(sequence, MAX_SEQUENCE);
     }

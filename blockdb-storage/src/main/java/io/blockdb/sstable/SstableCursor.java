@@ -48,7 +48,7 @@ final class SstableCursor implements EntryCursor {
     private boolean valid;
 
     /**
-     * The key of the entry at which the last move to another page, or backwards, began. It is used to check the order.
+     * The key that the cursor was at before it last moved backwards or to another page, kept for checking the order.
      * Only {@link #markLength} bytes are valid.
      */
     private byte[] markKey = NO_KEY;

@@ -15,8 +15,8 @@ public record SstableOptions(int pageSize, int restartInterval, int filterBitsPe
     public static final SstableOptions DEFAULT = new SstableOptions(4096, 16, 12, true);
 
     /**
-     * The options for level 0. A get probes the Bloom filters of all its files, so each has a false positive rate of
-     * only about 0.01 %.
+     * The options for level 0. A get probes the Bloom filter of every level-0 file, so these filters get more bits, for
+     * a false positive rate of about 0.01 %.
      */
     private static final SstableOptions FLUSHED = new SstableOptions(4096, 16, 24, true);
 

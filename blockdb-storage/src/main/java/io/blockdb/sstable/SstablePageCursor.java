@@ -30,8 +30,8 @@ final class SstablePageCursor {
      */
     private static final int LENGTHS_MORE_BITS = 0x8080_8000;
     /**
-     * The maximum number of samples that may tie with the target. With more, the search uses the restart points
-     * instead.
+     * The maximum number of a page's sampled keys ({@link SstablePage}) whose abbreviation may equal that of the search
+     * target. With more, the search uses the restart points instead.
      */
     private static final int EQUAL_SAMPLES_MAX = 4;
 

@@ -104,7 +104,10 @@ public final class Components implements Closeable {
         }
     }
 
-    /** Commits one step of a retention sweep: the erasures of these sequences, together with the sweep's progress. */
+    /**
+     * Commits a batch of a retention sweep: the erasures of the entries with these sequences, together with the sweep's
+     * progress.
+     */
     public interface SweepWriter {
         Commit write(List<Long> sequences, String reason, Operation.Sweep progress) throws IOException;
     }
@@ -235,8 +238,8 @@ public final class Components implements Closeable {
     }
 
     /**
-     * Starts segment compression, as the last step of an open. If that fails, closes the database, because no caller
-     * has received it yet and could do so.
+     * Starts segment compression, as the last step of an open. If that fails, closes the database, because the
+     * application has not received the database yet and cannot close it.
      */
     private Components startPacking(boolean isNew) throws IOException {
         try {
@@ -287,8 +290,9 @@ public final class Components implements Closeable {
     }
 
     /**
-     * Returns whether a table root may be committed. A root must not fork the ledger of a backup. But if that backup
-     * has been written to since it was opened, it is forked already, and proofs keep working.
+     * Returns whether the Merkle root of a proved table may be written to the ledger. In a snapshot backup it may not,
+     * because the new block would fork the ledger. The exception is a backup that was written to after it was opened,
+     * whose ledger is forked already.
      */
     private boolean mayWriteRoot() throws IOException {
         return state.entries() > entriesAtOpen || !isBackupCopy();
@@ -305,8 +309,8 @@ public final class Components implements Closeable {
     }
 
     /**
-     * Records the compromise of a signing key as a recording gap. Returns whether its entry is already in the ledger,
-     * and false if it waits for a later write.
+     * Records the compromise of a signing key as a recording gap. Returns true if the gap's entry is in the ledger, and
+     * false if that entry is left to a later write.
      */
     public boolean reportStolenKey(String keyId, @Nullable Checkpoint kept, String author) throws IOException {
         KeyEnd end = thefts.reportedEnd(signing.keys(), keyId, kept);

@@ -297,9 +297,9 @@ public final class DatabaseOpener {
     }
 
     /**
-     * Returns the version with which a writable open begins. If the index must be rebuilt, replaces the manifest with
-     * an empty one, so that no manifest lists an old file whose number a new file reuses. The old manifest proved how
-     * far the ledger was synced, so that is first recorded beside the ledger.
+     * Returns the index version with which a writable open begins. If the index must be rebuilt, replaces the manifest
+     * with an empty one, because the new SSTables will reuse the numbers of the old ones. The old manifest was evidence
+     * of how far the ledger was synced, so the ledger's head is first recorded in a file beside the ledger.
      */
     private IndexVersion begin(Ledger ledger, IndexVersion found) throws IOException {
         if (found.number() > 0 || !fileSystem.exists(directory.index().resolve(Manifest.FILE_NAME))) {
@@ -366,8 +366,8 @@ public final class DatabaseOpener {
     }
 
     /**
-     * Inserts one part of the replay under the commit lock. Whenever that lock is free, the shared memtable budget may
-     * freeze the memtable from another database's thread.
+     * Inserts the entries of some replayed blocks into the index. Holds the commit lock meanwhile, so that the thread
+     * of another database, which shares the memtable budget, cannot freeze the memtable in the middle of a block.
      */
     private static void insert(LedgerReplay.Part part, LsmIndex index) throws IOException {
         index.commitLock().lock();
@@ -380,8 +380,8 @@ public final class DatabaseOpener {
     }
 
     /**
-     * Returns the next part of the replay, or null at its end. In a read-only open, a corrupt block also ends the
-     * replay, and the blocks before it are served.
+     * Returns the next blocks to replay, or null if there are no more. In a read-only open, a corrupt block also ends
+     * the replay, and the blocks before it are served.
      */
     private LedgerReplay.@Nullable Part nextPart(LedgerReplay replay) throws IOException {
         try {

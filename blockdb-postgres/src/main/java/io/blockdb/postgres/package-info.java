@@ -4,9 +4,9 @@
  * replicates ledger tables to PostgreSQL, where they can be queried with SQL. The comment of {@code follow} describes
  * the connector's design, and defines the terms that the other packages use.
  *
- * <p>The module accesses BlockDB only through a {@code LedgerServer}, and reports to the user only through a
- * {@code Reporter}. The caller supplies both, and prints each {@code Report}. The module belongs to the command line,
- * and is not a public API.
+ * <p>The connector and the mirror access BlockDB only through a {@code LedgerServer}, and report to the user only
+ * through a {@code Reporter}. The caller supplies both, and prints each {@code Report}. The module belongs to the
+ * command line, and is not a public API.
  *
  * <p>Most of its tests run the command line against a real PostgreSQL server, so they are in the module system-tests,
  * in the package io.blockdb.system.postgres.

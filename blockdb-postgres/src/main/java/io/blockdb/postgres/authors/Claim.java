@@ -28,8 +28,8 @@ public record Claim(@Nullable String user, String reference, Kind kind, String l
         /** The database login, which stands in for the user when the application has not set {@code blockdb.user}. */
         LOGIN,
         /**
-         * A user whose name cannot be parsed. It counts as a separate user, so that its changes are never attributed to
-         * the user of another message.
+         * A user whose name cannot be parsed. Such a user counts separately, so that the changes are never attributed
+         * to the user whom another message names.
          */
         UNREADABLE
     }

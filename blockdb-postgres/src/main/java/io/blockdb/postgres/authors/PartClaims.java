@@ -17,9 +17,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the attribution fields of one transaction record: the logical decoding messages and logins of the
- * transaction part that is being built. If the transaction has several users or an unknown one, it also lists each
- * user's rows.
+ * Collects the attribution fields of one transaction record: the logical decoding messages and database logins. Each
+ * batch-sized part of a transaction has such a record. If the transaction has several users or an unknown one, the
+ * record also lists each user's rows.
  *
  * <p>A change is listed under the user who was most recently named before it. If the application seems to name each
  * user after that user's changes, the change is also listed under the next user, because the WAL does not show which of
@@ -30,8 +30,9 @@ import org.jspecify.annotations.Nullable;
 public final class PartClaims {
 
     /**
-     * How much each byte of a name or message counts towards the part's size limit. A record may have only half the
-     * bytes of a batch, and this factor keeps the transaction record below that.
+     * How many times each byte of a name or message counts towards the size limit of a transaction part. A single
+     * record may have only half as many bytes as a batch, and this factor keeps the transaction record within that
+     * limit.
      */
     private static final int WEIGHT_OF_BYTE = 3;
 
@@ -63,8 +64,8 @@ public final class PartClaims {
     }
 
     /**
-     * Applies a message to the following changes: a trigger message sets their login, and an application message their
-     * user.
+     * Processes a logical decoding message. A message of the author trigger sets the login of the following changes. A
+     * message of the application sets their user.
      */
     public void name(Claim claim) {
         if (claim.fromTrigger()) {
@@ -78,8 +79,9 @@ public final class PartClaims {
     }
 
     /**
-     * Applies the trigger's attribution to the next change. It supplies the user if the application's messages give no
-     * author. Otherwise a conflicting {@code blockdb.user} is listed as overruled.
+     * Applies the author trigger's message to the next change. If the application's messages give no author, the
+     * trigger's user becomes the change's user. Otherwise, a {@code blockdb.user} that conflicts with the application's
+     * user is listed as overruled.
      *
      * @param ofTrigger the trigger message that covers the next change, or null if there is none
      */

@@ -47,8 +47,8 @@ public final class Spool implements Closeable {
     }
 
     /**
-     * The location and AES key of a block of whole items in the temporary file. Each block has its own key, so every
-     * CTR counter can safely start at zero.
+     * The location and AES key of one block in the temporary file. No item spans two blocks. Each block has its own
+     * key, so every CTR counter can safely start at zero.
      */
     private record Block(long offset, int length, SecretKey key) {
         void crypt(int mode, byte[] bytes) throws GeneralSecurityException {

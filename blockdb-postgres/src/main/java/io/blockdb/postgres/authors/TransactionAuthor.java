@@ -96,8 +96,8 @@ public final class TransactionAuthor {
      */
     public void add(Claim claim) {
         if (claim.fromTrigger()) {
-            // A second login may come from a forged message. Treat it as several users, so that it does not become the
-            // author.
+            // A second login may come from a forged message. Count the transaction as having several users, so that a
+            // forged login cannot become the author.
             ofTrigger.several |= !login.isEmpty() && !login.equals(claim.login());
             login = claim.login();
         } else if (claim.user() != null) {
@@ -170,8 +170,8 @@ public final class TransactionAuthor {
     }
 
     /**
-     * Returns whether the application seems to name each user after that user's changes: the transaction begins with a
-     * change, and has none after its last name.
+     * Returns whether the application seems to name each user after that user's changes: a change precedes the first
+     * message that names a user, and no change follows the last such message.
      */
     boolean mayNameUsersLate() {
         return !comesFromTrigger() && changedBeforeFirstName && !changedAfterLastName;
@@ -210,7 +210,9 @@ public final class TransactionAuthor {
 
     /**
      * Returns the author of rows that the connector writes by itself, without having seen them change.
-     * {@code occasion}, such as "initial load", becomes the reference, so every listing and receipt shows it.
+     *
+     * @param occasion why the rows are written, such as "initial load". It becomes the author's reference, which every
+     *     listing and receipt shows
      */
     public static Author ofFollower(String occasion) {
         return Author.onBehalfOf(FOLLOWER, occasion);

@@ -45,14 +45,16 @@ public final class Freshness {
      * @param earlier the table's previous instance, which a new cause of doubt has superseded, or null
      */
     Freshness(@Nullable Freshness earlier) {
-        // Reuse the result of the scan for erased records. In a backlog, every transaction can restart the doubt, and
-        // must not rescan the whole table.
+        // Reuse the result of the scan for erased records. While the connector works through a backlog, every
+        // transaction can put the table in doubt again, and a full scan each time would be too slow.
         hasErasedRecord = earlier == null || earlier.isPastCut() ? null : earlier.hasErasedRecord;
     }
 
     /**
-     * Updates the transactions that the comparison waits for, given those that are writing to the table now.
-     * Transactions that first appear after the first call are ignored.
+     * Updates the set of open transactions that the table comparison waits for. The first call sets it, and later calls
+     * only remove transactions that have ended.
+     *
+     * @param present the virtual ids of the transactions that are writing to the table now
      */
     public void sawWriters(Set<String> present) {
         if (openWriters == null) {
@@ -107,8 +109,9 @@ public final class Freshness {
     }
 
     /**
-     * Returns a counter that increases whenever a key newly gets unknown values, possibly after the comparison has
-     * passed that key. A chunk read before an increase may hold another row's values for the key.
+     * Returns how often the stream has written unknown values under a key, not counting rows whose values were already
+     * unknown there. The table comparison may already have passed such a key, and a chunk that was read before the
+     * write may have another row under it.
      */
     public long disturbances() {
         return disturbances;

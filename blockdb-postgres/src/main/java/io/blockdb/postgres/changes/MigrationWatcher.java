@@ -35,13 +35,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects schema migrations before their effects are written to the ledger. It reads table definitions from
- * PostgreSQL's catalog, stores those that changed, and puts a table <i>in doubt</i> (awaiting comparison) if its rows
- * may have changed without appearing in the WAL.
+ * PostgreSQL's catalog, and stores those that changed. If a table's rows may have changed without appearing in the WAL,
+ * the table is put <i>in doubt</i>: it must be compared with PostgreSQL.
  *
  * <p>A change is applied only after its table's definition has been read in a snapshot that includes the change's
  * transaction. That snapshot also includes every migration before the change. Receiving the commit is not enough,
- * because the WAL can deliver it before queries see it. The snapshot may include later migrations too, which only puts
- * the table in doubt early.
+ * because the stream can deliver a commit before queries see it. The snapshot may include later migrations too, which
+ * only puts the table in doubt early.
  *
  * <p>Threading: not thread-safe.
  */
@@ -126,8 +126,8 @@ public final class MigrationWatcher {
     }
 
     /**
-     * Warns if the captured columns no longer match the {@code --columns} list. Migrations can cause that, and so can a
-     * restore under release 0.4.0. The stored state does not show which it was.
+     * Warns if the captured columns no longer match the {@code --columns} list. The cause is a migration, or a restore
+     * under release 0.4.0, and the stored state does not show which.
      */
     private void warnOfOutdatedList(TableName name) {
         TableState table = store.state().table(name);
@@ -191,8 +191,8 @@ public final class MigrationWatcher {
     }
 
     /**
-     * Records a gap for a change of the publication's owner, which could hide that its options were changed and
-     * reverted. That puts all captured tables in doubt, not only those being read.
+     * Records a gap because the publication has a new owner, and puts all captured tables in doubt, not only those
+     * being read. A change of owner can hide that the publication's options were changed and reverted.
      */
     private void recordNewOwner(Publication.Version publication) throws IOException {
         FollowState state = store.state();
@@ -234,7 +234,8 @@ public final class MigrationWatcher {
         Seen last = lastReads.get(name);
         if (found == null) {
             if (last == null || last.table() != null) {
-                // The table was dropped. It may have been migrated first, which can no longer be determined.
+                // The table was dropped. It may have been migrated before the drop, and the catalog can no longer show
+                // that.
                 doubt(name, Doubt.Cause.MIGRATION);
             }
             return;
@@ -303,8 +304,8 @@ public final class MigrationWatcher {
     }
 
     /**
-     * Excludes the current columns that may be a secret-looking column of the WAL under a new name. The table
-     * comparison sees only current names, and would otherwise record the secret.
+     * Excludes each current column that may be a renamed secret: a column that had a secret-looking name in the WAL.
+     * The table comparison sees only current names, and would otherwise record the secret.
      */
     private void leaveOutRenamedSecrets(TableName name, List<String> logged, List<SourceColumn> beforeDoubt)
             throws IOException {
@@ -337,8 +338,8 @@ public final class MigrationWatcher {
     }
 
     /**
-     * Puts a table in doubt, or restarts its comparison, for a cause that is not a difference between definitions. The
-     * doubt is durable when this method returns.
+     * Puts a table in doubt, so that it is compared with PostgreSQL, or restarts a running comparison. This is for
+     * causes other than a changed definition. The doubt is durable when this method returns.
      */
     void doubt(TableName name, Doubt.Cause cause) throws IOException {
         doubts.put(name, new Freshness(doubts.get(name)));
@@ -379,9 +380,9 @@ public final class MigrationWatcher {
     }
 
     /**
-     * Returns a source time, in microseconds since the epoch, at which the definitions stored with a position were
-     * still current. A running connector rereads all definitions periodically, so that time is shortly before the
-     * position's latest commit.
+     * Returns a source time, in microseconds since the epoch, at which the table definitions stored with a position
+     * were still current. It is shortly before the position's latest commit, because a running connector rereads all
+     * definitions periodically.
      */
     public static long since(Position position) {
         return Position.checkedBefore(position.latest());

@@ -134,8 +134,8 @@ final class NetEffect {
     }
 
     /**
-     * Returns inserts for the rows that the accumulated changes both inserted and deleted. They must be written before
-     * {@link #writes} deletes them, so that the history shows both operations.
+     * Returns the <i>traces</i>: an insert for each row that the accumulated changes both inserted and deleted. The
+     * inserts must be written before the deletes of {@link #writes}, so that the history shows both operations.
      */
     List<RowWrite> traces() {
         List<RowWrite> traces = new ArrayList<>();

@@ -61,8 +61,8 @@ record PreviousVersionCheck(MigrationWatcher watcher, RowStore store, Supplier<S
                         : corrected(key, old.json());
             }
         }
-        // Only a table in doubt can have records with unknown values. In other tables, a value that looks like that
-        // placeholder is user data.
+        // Only a table in doubt can have records with the placeholder for an unknown value. In other tables, a value
+        // that looks like the placeholder is user data.
         Freshness freshness = watcher.freshness(key.table());
         if (vacates && awaitsChunk(key)) {
             return ofUncopiedRow(format, key, before);
@@ -97,8 +97,9 @@ record PreviousVersionCheck(MigrationWatcher watcher, RowStore store, Supplier<S
     }
 
     /**
-     * Checks the record under the key that an insert or a key update gives a row. Unless the key is deferrable, no row
-     * had it before, so a stale record there is deleted first.
+     * Checks the record under a row's new key, after an insert or an update of the key. No row had that key before, so
+     * a stale record under it is deleted first. A deferrable key may still belong to another row, so the change gets an
+     * attribution mark instead.
      */
     Verdict ofNewKey(RelationDecoder.Target target, RowKey key) throws IOException {
         if (isFresh(key)) {
@@ -113,7 +114,7 @@ record PreviousVersionCheck(MigrationWatcher watcher, RowStore store, Supplier<S
 
     /**
      * Returns the first of an outbox key's variants ({@code 17}, {@code 17%%2}, ...) that has no record. Variants are
-     * used without gaps, so an exponential and then a binary search finds it.
+     * used in order and without gaps, so the search is exponential and then binary.
      *
      * @param pending tests whether a key is about to be written
      */
@@ -141,7 +142,7 @@ record PreviousVersionCheck(MigrationWatcher watcher, RowStore store, Supplier<S
     }
 
     private boolean isTaken(RowKey key, long use, Predicate<RowKey> pending) throws IOException {
-        // Prefetch the following keys: a PostgreSQL sequence that was reset repeats those too.
+        // Also prefetch the keys of the upcoming events: if a PostgreSQL sequence was reset, they are being reused too.
         Supplier<Stream<RowKey>> next = () -> upcoming.get()
                 .filter(other -> other.table().equals(key.table()))
                 .map(other -> other.forUse(use));
@@ -160,8 +161,8 @@ record PreviousVersionCheck(MigrationWatcher watcher, RowStore store, Supplier<S
     }
 
     /**
-     * Returns whether a key's record is known to equal its row, so that it can supply the TOAST values that an update
-     * omits.
+     * Returns whether a key's record is known to equal its row. Only such a record may supply the unchanged TOAST
+     * values that the WAL omits from an update.
      */
     boolean isFresh(RowKey key) {
         Freshness freshness = watcher.freshness(key.table());

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Turns pgoutput's Relation messages into the row formats with which changes are decoded. pgoutput describes a table
  * before its first change, and again after each {@code ALTER TABLE}. That description dates from the time of the
- * change, while the catalog definition was read later. If they disagree, a migration happened in between, even if it
- * was undone, and the table is put in doubt.
+ * change, while the catalog definition was read later. If the two disagree, a migration happened in between, even if it
+ * was undone. The table is then put <i>in doubt</i>: it must be compared with PostgreSQL.
  *
  * <p>Threading: not thread-safe.
  */
@@ -50,8 +50,8 @@ final class RelationDecoder {
     private final Map<Long, Set<Long>> keyOnlyPartitions = new HashMap<>();
 
     /**
-     * The Relation messages received since the last change. pgoutput sends one for the next change's table, and then
-     * one for its partition.
+     * The Relation messages received since the last change. Before a change in a partition, pgoutput can send two: one
+     * for the partitioned table, and then one for the partition.
      */
     private final List<LogMessage.Relation> pendingRelations = new ArrayList<>();
 
@@ -127,8 +127,8 @@ final class RelationDecoder {
     }
 
     /**
-     * Returns the target that decoded a table's previous change, or null. It may be outdated, so it serves only to
-     * predict keys for prefetching.
+     * Returns the {@link Target} that decoded a table's previous change, or null. It may be outdated, so it serves only
+     * to predict keys for prefetching.
      */
     @Nullable
     Target lastTarget(long relation) {
@@ -136,15 +136,15 @@ final class RelationDecoder {
     }
 
     /**
-     * Returns the target that decodes a change, and puts the table in doubt if the change contradicts its definition.
-     * The caller must have read that definition in a snapshot that includes the change.
+     * Returns the {@link Target} that decodes a change. If the change contradicts the table's definition, the table is
+     * put in doubt. The caller must have read that definition in a snapshot that includes the change.
      */
     Target targetOf(TableName name, LogMessage.Change change) throws IOException, SQLException {
         List<Long> partitions = notePartitions(change.relation());
         SourceTable found = watcher.found(name);
         if (found != null && !found.members().containsAll(partitions)) {
-            // The row's partition was attached and removed again between two catalog reads, and its rows vanished with
-            // it.
+            // The row's partition was attached and removed again between two catalog reads. Its rows left the table
+            // without any delete in the WAL.
             watcher.doubt(name, Doubt.Cause.MIGRATION);
         }
         Target target = targets.get(change.relation());
@@ -152,8 +152,8 @@ final class RelationDecoder {
             target = build(name, Objects.requireNonNull(relations.get(change.relation())));
             targets.put(change.relation(), target);
             if (!target.state().definition().composites().isEmpty()) {
-                // The composite types' attributes were read after the definition. Reread the definition to confirm that
-                // they still match it.
+                // The attributes of the composite types were read later than the table's definition. Reread the
+                // definition, to detect a type that was altered in between.
                 watcher.read(List.of(name));
             }
         }
@@ -161,14 +161,14 @@ final class RelationDecoder {
         if (format != null
                 && !target.state().definition().labels().isEmpty()
                 && format.hasUnknownLabel(change.after())) {
-            // The row has an enum label that was added, used and renamed between two catalog reads. The definition
-            // shows that only as a new label.
+            // The row has an enum label that was added, used and renamed between two catalog reads. The definitions
+            // show only an added label, which by itself causes no comparison.
             watcher.doubt(name, Doubt.Cause.MIGRATION);
         }
         return target;
     }
 
-    @SuppressWarnings("ReferenceEquality") // Runs per row; definition and choice are replaced only on a change.
+    @SuppressWarnings("ReferenceEquality") // Runs per row; unchanged definitions and choices stay the same objects.
     private boolean isCurrent(Target target) {
         TableState state = store.state().table(target.name());
         return state.definition() == target.state().definition()
@@ -211,15 +211,15 @@ final class RelationDecoder {
                 // Treat a dropped table as partitioned, so that an erased row stays erased if it moved between
                 // partitions.
                 found == null || found.partitioned(),
-                // If only the root has REPLICA IDENTITY FULL, a partition's old rows have nulls for the columns that it
-                // did not log.
+                // If a partition lacks its root's REPLICA IDENTITY FULL, its old rows have nulls for the columns that
+                // were not logged.
                 relation.fullIdentity() && (keyOnly == null || keyOnly.isEmpty()),
                 relation.fullIdentity() && found != null && found.deferrable());
     }
 
     /**
-     * Returns whether the WAL's columns are a prefix of the definition's, as they are for a row from before columns
-     * were appended.
+     * Returns whether the columns in the WAL are a prefix of the definition's columns. That is the case if the only
+     * change since the row was written is that columns were appended.
      */
     private static boolean isPrefix(List<RowFormat.Column> columns, SourceDefinition definition) {
         return columns.size() <= definition.columns().size()

@@ -53,8 +53,8 @@ import org.jspecify.annotations.Nullable;
 final class SourceTransaction {
 
     /**
-     * Matches the text of an attribution mark. An application's reference that contains it is not used, because readers
-     * and searches would mistake it for a mark.
+     * Matches the text of an attribution mark, such as "may include a migration". A reference from the application that
+     * contains such a text is left out of the author, because readers and searches would mistake it for a real mark.
      */
     private static final Pattern IMITATION = Pattern.compile(
             Stream.of(Doubt.Mark.values()).map(mark -> mark.text).collect(Collectors.joining("|")),
@@ -130,16 +130,16 @@ final class SourceTransaction {
     }
 
     /**
-     * Applies a logical decoding message in the second pass: it sets the user of the following changes, and an
-     * application's message is kept for the transaction record.
+     * Applies a logical decoding message in the second pass over the transaction. The message sets the user of the
+     * following changes. If it comes from the application, it is also kept for the transaction record.
      */
     void describe(LogMessage.Context context) throws IOException {
         if (!authors.hasChanges()) {
             return;
         }
         if (changes < resumed.changes() && context.fromTrigger() && claims.weight() >= REPEATED_MESSAGES_WEIGHT_MAX) {
-            // While replaying, drop the logins, which the ledger already has. Otherwise they could end a part here, and
-            // move the position backwards.
+            // These changes are being replayed, so the ledger already has their logins. Drop the logins, because they
+            // could fill the transaction part, and ending it here would move the position backwards.
             claims.forgetLogins();
         }
         if (!effect.hasWeightLeft(claims.weight())) {
@@ -205,8 +205,8 @@ final class SourceTransaction {
         if (from != null && to != null) {
             update(target, format, change, from, to, old);
         } else if (from != null) {
-            // In a partitioned table, this delete may be half of a row movement. Reserve space, so that the insert
-            // lands in the same part.
+            // In a partitioned table, this delete may be followed by an insert that moves the row to another partition.
+            // Reserve space, so that both land in the same batch.
             ensureCapacity(from.weight() + (target.partitioned() ? WriteLimits.VALUE_BYTES : 0));
             NetEffect.Row row = effect.find(from, old);
             if (row == null) {
@@ -214,8 +214,8 @@ final class SourceTransaction {
             } else {
                 checkRemoval(format, from, row, change.before());
             }
-            // Keep no trace of a short-lived duplicate of a deferrable key: its delete would remove the record of the
-            // row that keeps the key.
+            // If the row was inserted under a deferrable key that already has a record, do not write its insert and
+            // delete: they would remove the record of the row that keeps the key.
             effect.remove(
                     from,
                     row,
@@ -276,8 +276,8 @@ final class SourceTransaction {
             ensureCapacity(to.weight());
             effect.notes().add(Notes.Kind.WITHHELD, to);
             if (versionCheck.isFresh(to)) {
-                // The withheld row has moved to a fresh key, which the comparison would skip, so restart the
-                // comparison.
+                // This row may be erased, so it is not written. Its new key counts as up to date, and the table
+                // comparison would skip that key, so restart the comparison.
                 watcher.doubt(to.table(), Doubt.Cause.UNCERTAIN);
             }
             return;
@@ -337,8 +337,9 @@ final class SourceTransaction {
     }
 
     /**
-     * Handles a row that this part has updated and that now leaves its key. The update needed no existing record, but
-     * the delete does, so a row that was not copied yet first gets one with unknown values.
+     * Prepares to delete, or move to another key, a row that this transaction part has already updated. A delete needs
+     * an existing record, although the update did not. So if the table comparison has not copied the row yet, a record
+     * with unknown values is written first.
      */
     private void checkRemoval(RowFormat format, RowKey key, NetEffect.Row row, List<Cell> before) throws IOException {
         if (!row.inserted()
@@ -359,8 +360,8 @@ final class SourceTransaction {
         RowWrite correction = verdict.correction();
         Doubt.Mark needed = verdict.mark();
         if (correction != null && written.traced()) {
-            // The traces of these changes were written before a restart, and no correction may follow them, so mark the
-            // change instead.
+            // The inserts of these changes' short-lived rows were written before a restart. No correction may follow
+            // those inserts, so give the change an attribution mark instead.
             applyVerdict(key, versionCheck.unknown(key));
         } else if (correction != null) {
             if (correctionsWeight + correction.weight() > CORRECTIONS_WEIGHT_MAX) {
@@ -404,7 +405,8 @@ final class SourceTransaction {
             markFresh(key);
         }
         if (value.incomplete() && versionCheck.isFresh(key)) {
-            // Only a comparison can fill in the unknown values, and it skips fresh keys, so restart it.
+            // Only a table comparison can fill in the unknown values. It skips keys that count as up to date, so
+            // restart it.
             watcher.doubt(key.table(), Doubt.Cause.UNCERTAIN);
         }
     }
@@ -471,8 +473,9 @@ final class SourceTransaction {
     }
 
     /**
-     * Ends the current part before the current change, unless the change's {@code weight}, in estimated bytes, still
-     * fits.
+     * Ends the transaction part before the current change if the change does not fit into it.
+     *
+     * @param weight the change's estimated size in bytes
      */
     private void ensureCapacity(int weight) throws IOException {
         if (!effect.hasRoom(weight + claims.weight())) {
@@ -496,8 +499,8 @@ final class SourceTransaction {
     }
 
     /**
-     * Puts the changed tables with deferrable keys in doubt. At the boundary between two parts, two rows may share such
-     * a key, and the ledger can hold only one of them.
+     * Puts each changed table that has a deferrable key in doubt. Where a transaction is split into batches, two rows
+     * may temporarily share such a key, and the ledger can hold only one of them.
      */
     private void doubtDeferrableKeys() throws IOException {
         for (TableName table : deferrable) {
@@ -523,8 +526,8 @@ final class SourceTransaction {
     private void writeTraces(Map<String, String> claimed) throws IOException {
         List<RowWrite> traces = new ArrayList<>();
         for (RowWrite trace : effect.traces()) {
-            // After a restart a part may end at a different change, so check in the ledger which traces were already
-            // written.
+            // After a restart, the transaction may be split at a different change, so check in the ledger which of
+            // these inserts were already written.
             if (!resumed.traced() || !isWritten(trace)) {
                 traces.add(trace);
             }

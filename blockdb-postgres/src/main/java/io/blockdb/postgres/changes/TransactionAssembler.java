@@ -29,13 +29,13 @@ import org.jspecify.annotations.Nullable;
  * position up to a given LSN.
  *
  * <p>A slot that is behind the position first replays transactions, which are skipped. The last of them must be the
- * transaction that the position names. This detects a source that was restored together with its slot, and whose WAL
- * has since grown beyond the position.
+ * transaction that the position names. This check detects a source that was restored together with its slot, even if
+ * its WAL has since grown beyond the position.
  *
  * <p>Messages are read ahead, so that one catalog read and one request for records serve many transactions.
  *
- * <p>A transaction's last message may change its author, and an author can never be corrected. Each transaction is
- * therefore read up to its commit before any of it is applied.
+ * <p>A transaction's last message may change the transaction's author, and a written author can never be corrected.
+ * Each transaction is therefore read up to its commit before any of it is applied.
  */
 public final class TransactionAssembler implements Closeable {
 
@@ -129,8 +129,8 @@ public final class TransactionAssembler implements Closeable {
             for (LogMessage next = poll(stream, millis); next != null; next = poll(stream, 0)) {
                 readAhead.add(next);
                 weight += next.weight();
-                // Poll only while a message is available. A stream failure must not be thrown before the buffered
-                // messages are applied, because a repair then drops the slot.
+                // Poll only while a message is available, so that no stream failure is thrown before the buffered
+                // messages are applied. A repair drops the slot after such a failure, and their changes would be lost.
                 boolean more = spool != null || stream.hasMessage();
                 if (!more || readAhead.size() == AHEAD_MESSAGES_MAX || weight > AHEAD_WEIGHT_MAX) {
                     break;
@@ -230,9 +230,10 @@ public final class TransactionAssembler implements Closeable {
     }
 
     /**
-     * Counts a change, waits until its table's definition has been read in a snapshot that includes it, and returns its
-     * ledger table. Returns null if the ledger already has the change, or its table is not captured. Those changes are
-     * counted too, so that a mid-transaction position stays valid when the set of captured tables changes.
+     * Counts a change, and returns the ledger table that receives it. It first waits until the table's definition has
+     * been read in a snapshot that includes the change. Returns null if the ledger already has the change, or the table
+     * is not captured. Those changes are counted too, so that a position inside a transaction stays valid when the set
+     * of captured tables changes.
      */
     private @Nullable TableName nextChange(long relation) throws IOException, SQLException {
         if (transaction == null) {

@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
  * Determines which changes the author trigger's latest message covers, during one pass over a transaction.
  *
  * <p>A table whose trigger is missing or disabled emits no message, and its statement may run under another user. A
- * user is therefore credited only with changes of tables whose triggers have named that user, with no other user named
- * since. The last message's table alone is not enough, because one statement can alternate between several tables.
+ * change is therefore attributed to the current user only if a trigger of the changed table has named that user, and no
+ * other user was named since. Remembering only the last message's table is not enough, because one statement can
+ * alternate between several tables.
  *
  * <p>Threading: not thread-safe.
  */

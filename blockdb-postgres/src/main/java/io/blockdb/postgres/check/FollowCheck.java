@@ -123,8 +123,8 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
     }
 
     /**
-     * Resolves table names given by the user to the ledger names of captured tables. A name may be a new one that the
-     * connector has not seen yet.
+     * Resolves table names given by the user to the ledger names of captured tables. A table may also be given by a new
+     * name, from a rename that the connector has not seen yet.
      */
     public static List<TableName> findFollowed(Source source, FollowState state, Collection<TableName> named)
             throws SQLException {
@@ -154,8 +154,9 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
 
     /**
      * Runs the check once, and returns null if a table was migrated meanwhile or stayed locked. It copies the slot,
-     * then reads the ledger's position, then takes the PostgreSQL snapshot. That order ensures that their LSNs do not
-     * decrease, so the copied slot has every change between position and snapshot.
+     * then reads the ledger's position, then takes the PostgreSQL snapshot. This order ensures
+     * {@code slot <= position <= snapshot} for their LSNs, so the copied slot has every change between position and
+     * snapshot.
      */
     private @Nullable CheckReport attempt(List<TableName> wanted) throws IOException, SQLException {
         try (SqlSession replication = source.connectForReplication()) {
@@ -227,7 +228,8 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
 
     /**
      * Compares one table's rows with its records, and adds the outcomes to the report. Returns false if the table stays
-     * locked, or was migrated meanwhile: a rewritten table looks empty in the older snapshot.
+     * locked, or was migrated after the snapshot was taken. A table that was rewritten since would look empty in that
+     * snapshot.
      */
     private boolean compare(
             TableName name, SourceTable table, SourceSnapshot snapshot, LedgerOverlay overlay, CheckReport report)

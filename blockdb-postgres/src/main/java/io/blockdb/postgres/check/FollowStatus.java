@@ -109,8 +109,8 @@ public final class FollowStatus implements Report {
 
     /** Returns why the replication slot cannot resume at the ledger's position, or null if it can. */
     private @Nullable FollowException findLostLog(Source source, LedgerServer server) throws IOException, SQLException {
-        // A running connector advances both slot and position. Reread the position, because the slot is never ahead of
-        // a position read after it.
+        // Reread the position now that the slot has been read. A running connector advances both, so the slot could
+        // seem to be ahead of a position that was read earlier.
         Position later = Position.read(LedgerTables.fixedMoment(server), name.position());
         try {
             source.requireHistory(source.identity(), position.state().identity(), position.lsn());

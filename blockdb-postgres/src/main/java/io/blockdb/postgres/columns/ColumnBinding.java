@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Carries a column selection over to a restored or rebuilt table. The new table has its own column numbers
- * ({@code attnum}), so columns can be matched only by name. A rename that the connector has not seen breaks that match,
- * and this class also looks for signs of one.
+ * ({@code attnum}), so columns can be matched only by name. That fails if a column was renamed without the connector
+ * seeing it, so this class also looks for signs of such a rename.
  */
 public final class ColumnBinding {
 
@@ -38,8 +38,8 @@ public final class ColumnBinding {
     }
 
     private Columns bind(Columns chosen) {
-        // A --columns list keeps the names that the operator gave, so look up a renamed column's last name by its
-        // number.
+        // A --columns list keeps the names that the operator gave, even after a rename. So find each column's last name
+        // by its column number.
         List<String> last = names(before, column -> chosen.has(column.number(), column.name()));
         Columns found = Columns.NONE.plus(
                 after, column -> last.contains(column.name()) || chosen.names().contains(column.name()));
@@ -73,8 +73,8 @@ public final class ColumnBinding {
         if (kept.size() < hidden.size()) {
             return mayBeRenamed(without(hidden, kept), "left out");
         }
-        // Check for a new name at an excluded column's position: migrations often rename a column, and append a new one
-        // under the old name.
+        // Check for a new name at an excluded column's position. Migrations often rename a column, and append another
+        // column under the old name.
         for (int i = 0; i < Math.min(before.size(), after.size()); i++) {
             SourceColumn column = after.get(i);
             if (former.hides(before.get(i)) && isNew(column) && !bound.hides(column) && !key.contains(column.name())) {

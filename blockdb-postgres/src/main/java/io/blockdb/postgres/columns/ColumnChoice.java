@@ -125,8 +125,8 @@ public record ColumnChoice(
     }
 
     /**
-     * Returns this selection with {@code columns} as its {@link #settledNumbers}. No unread change may predate the time
-     * at which the table had these columns.
+     * Returns this selection with the numbers of {@code columns} as its {@link #settledNumbers}. The table must have
+     * had these columns before every change that the connector has yet to read.
      */
     public ColumnChoice settled(List<SourceColumn> columns) {
         return isAll() ? this : new ColumnChoice(revision, excluded, listed, secretId, numbers(columns), undecided);
@@ -182,8 +182,8 @@ public record ColumnChoice(
     }
 
     /**
-     * Returns the recorded columns that could be an undecided, secret-looking column of the WAL's rows under a new
-     * name.
+     * Returns the recorded columns that may be a renamed secret. The rows in the WAL would have such a column under an
+     * earlier, secret-looking name, which is excluded pending an operator's decision.
      *
      * @param definition the table's columns at a time after the rows were written
      * @param lastNumber the highest column number assigned by that time
@@ -230,8 +230,8 @@ public record ColumnChoice(
     }
 
     /**
-     * Returns a selection that records only the named columns. An excluded column is reinstated only if its name is new
-     * in the list.
+     * Returns a selection that records only the named columns. An excluded column is recorded again only if the
+     * previous {@code --columns} list did not have its name.
      */
     ColumnChoice listing(Set<String> names, List<SourceColumn> columns) {
         if (names.equals(listed.names())) {
@@ -256,7 +256,8 @@ public record ColumnChoice(
     }
 
     /**
-     * Throws if the keys are hashed with a different secret than this one, which would give every row a second record.
+     * Throws if the table's keys are hashed with a secret other than {@code secret}. Changing the secret would give
+     * every row a second record.
      *
      * @param table the table's name, for the error message
      */
@@ -299,8 +300,8 @@ public record ColumnChoice(
         Set<Integer> survivors = numbers(definition);
         int last = lastNumber;
         if (lastNumber < 0) {
-            // The table was dropped, so its final columns are unknown. If the rows begin with the known names, trust
-            // those. Otherwise assume only that the key columns survived.
+            // The table was dropped, so its final columns are unknown. If the rows begin with the last known column
+            // names, assume that all those columns survived. Otherwise assume that only the key columns did.
             last = Stream.concat(survivors.stream(), settledNumbers.stream()).reduce(0, Math::max) + names.size();
             List<String> known = definition.stream().map(SourceColumn::name).toList();
             if (Collections.indexOfSubList(names, known) != 0) {
@@ -317,8 +318,8 @@ public record ColumnChoice(
                 (hides(number, names.get(position)) ? hidden : shown).set(position);
             }
         }
-        // A position is obscured if it could be either an excluded or a recorded column. So is one that no column
-        // number fits, which contradicts the catalog.
+        // Record the value at a position as unknown ("obscured") if it could belong to either an excluded or a recorded
+        // column. Do the same if no column can be at that position, which means that the row contradicts the catalog.
         BitSet obscured = new BitSet();
         for (int i = 0; i < names.size(); i++) {
             obscured.set(i, hidden.get(i) == shown.get(i));

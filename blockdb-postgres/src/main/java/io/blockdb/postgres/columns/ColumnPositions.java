@@ -14,12 +14,12 @@ import java.util.stream.IntStream;
 final class ColumnPositions {
 
     /**
-     * For each column number, how many columns up to and including it are certain to be in a row that has a
-     * higher-numbered column.
+     * For each column number n, how many of the columns 1 to n are certainly present in a row that has a column above
+     * n.
      */
     private final int[] sure;
 
-    /** For each column number, how many columns up to and including it can be in a row. */
+    /** For each column number n, how many of the columns 1 to n may be present in a row. */
     private final int[] possible;
 
     private final int lastEarlier;
@@ -39,8 +39,8 @@ final class ColumnPositions {
         sure = new int[last + 1];
         possible = new int[last + 1];
         for (int number = 1; number <= last; number++) {
-            // A column below lastEarlier that only the later set has is a formerly generated column, which the WAL has
-            // included since some time in between.
+            // A column below lastEarlier that is only in the later set used to be a generated column, which the WAL
+            // omitted. The row may date from before or after that changed.
             boolean open = earlier.contains(number) || number > lastEarlier;
             sure[number] = sure[number - 1] + (open && later.contains(number) ? 1 : 0);
             possible[number] = possible[number - 1] + (open || later.contains(number) ? 1 : 0);

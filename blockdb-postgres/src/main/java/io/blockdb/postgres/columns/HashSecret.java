@@ -67,8 +67,9 @@ public final class HashSecret {
     }
 
     /**
-     * Returns the fingerprint by which the ledger recognises the secret, or an empty string for {@link #NONE}. It is
-     * the hash of a string with a NUL, which PostgreSQL text cannot contain, so it reveals no key's hash.
+     * Returns the secret's fingerprint, which is stored in the ledger, or an empty string for {@link #NONE}. The
+     * fingerprint is the HMAC of a string that contains a NUL. No PostgreSQL key can contain one, so the fingerprint
+     * reveals no key's hash.
      */
     String id() {
         return mac == null ? "" : hash("\0id").substring(0, 16);

@@ -54,7 +54,8 @@ public record Selection(
     }
 
     /**
-     * Applies the command's column options for one table to its stored column selection, and returns the result.
+     * Applies the command's column options for one table to that table's stored column selection, and returns the
+     * result.
      *
      * @param table one of {@link #chosen}
      * @param columns the table's current columns

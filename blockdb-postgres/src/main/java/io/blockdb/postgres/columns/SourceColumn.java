@@ -8,8 +8,8 @@ package io.blockdb.postgres.columns;
 public record SourceColumn(int number, String name) {
 
     /**
-     * The number of a column that is known only by name, because the table's definition does not have it. It may belong
-     * to a replacement table.
+     * A placeholder for the number of a column that is known only by name. An example is a column that exists only in a
+     * new table that replaces the captured one.
      */
     public static final int NO_NUMBER = 0;
 }

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Schedules the comparisons of the tables <i>in doubt</i>, whose records may differ from PostgreSQL's rows. It first
- * establishes each table's cut-off LSN (its <i>cut</i>), and then compares one table at a time, between the stream's
- * transactions.
+ * establishes each table's cut-off LSN (its <i>cut</i>), after which the stream's changes of that table are reliable.
+ * It then compares one table at a time, between the stream's transactions.
  *
  * <p>Neither publishing a table nor renaming an enum label waits for the transactions that are writing to the table.
  * Their earlier changes are missing from the stream, or have the old label. A table's cut-off is therefore the first
@@ -127,8 +127,8 @@ public final class Comparisons {
     }
 
     /**
-     * Performs the next comparison step, if it is due. Returns whether the step finished with a dropped table, whose
-     * name a new table can now take.
+     * Performs the next comparison step, if it is due. Returns whether the step recorded that a table was dropped, so
+     * that a new table can now take its name.
      *
      * @param reached the stream's position, which must be between two transactions
      */
@@ -157,9 +157,10 @@ public final class Comparisons {
     }
 
     /**
-     * Advances the tables in doubt towards their cut-off LSNs: passes the cut-off of those whose earlier writers had
-     * ended before the last WAL marker, and checks the writers of the others. Returns whether a table now needs only a
-     * marker, which the caller must emit before the next call.
+     * Establishes the cut-off LSNs of the tables in doubt. A table's cut-off is the first WAL marker after the
+     * transactions that were writing to it have ended. This method notes the tables for which the stream has passed
+     * that marker, and polls the open transactions of the others. Returns whether a table now lacks only the marker,
+     * which the caller must emit before the next call.
      */
     private boolean advanceCuts() throws IOException, SQLException {
         Map<TableName, Freshness> waiting = new TreeMap<>();
@@ -183,8 +184,8 @@ public final class Comparisons {
             writersWarningPeriod.restart();
             return false;
         }
-        // Find the open writers by their RowExclusiveLock. A transaction holds it until its commit is visible to
-        // queries, also while it is prepared.
+        // Find the open writers by their RowExclusiveLock. A transaction holds that lock until its commit is visible to
+        // queries, even if it is a prepared transaction.
         List<List<String>> locks = source.sql().run("""
                 SELECT relation, virtualtransaction, coalesce('process ' || pid, 'a prepared transaction') FROM pg_locks
                 WHERE locktype = 'relation' AND mode = 'RowExclusiveLock' AND granted

@@ -79,8 +79,9 @@ public record TableComparison(RowStore store, TableName table, boolean events, b
 
     /**
      * Compares each outbox row with all events recorded under its key ({@code 17}, {@code 17%%2}, ...), because a
-     * restore of PostgreSQL can bring back any of them. If none is equal, the listener gets an event that matches apart
-     * from its columns, or else an erased event, or else the first free key.
+     * restore of PostgreSQL can bring back any of them. If no event equals the row, the listener gets the first of
+     * these that exists: an event that differs only by added, dropped or moved columns, an erased event, or the first
+     * free key.
      */
     private void compareEvents(RowFormat format, Map<RowKey, List<Cell>> rows, Listener listener) throws IOException {
         Map<RowKey, RowStore.Row> erased = new HashMap<>();

@@ -43,11 +43,12 @@ import org.jspecify.annotations.Nullable;
  * Resynchronises the records of one table in doubt with its PostgreSQL rows, while replication continues. It writes the
  * differences with the connector as author. The initial load is the repair of an empty ledger table.
  *
- * <p>It works in steps, and the stream passes a WAL marker between any two. A chunk of rows is read in one step and
- * applied in the next, by which time the stream has applied every change that the chunk contains. If a key is still
- * stale (see {@link Freshness}), its row has not changed since the table's cut-off LSN, so the chunk has the row as it
+ * <p>The repair runs in steps, and the stream passes a WAL marker between any two. A chunk of rows is read in one step
+ * and applied in the next, by which time the stream has applied every change that the chunk contains. A key is
+ * <i>fresh</i> if the stream or an earlier chunk has brought it up to date, and otherwise <i>stale</i> (see
+ * {@link Freshness}). A stale key's row has not changed since the table's cut-off LSN, so the chunk has the row as it
  * is at the current position. A fresh key takes nothing from the chunk except values that are unknown in its record. A
- * record that is still stale after the last chunk has no row, and is deleted unless it is an event.
+ * record that is still stale after the last chunk has no row, and is deleted unless it is an outbox event.
  *
  * <p>Threading: not thread-safe.
  */
@@ -71,8 +72,8 @@ public final class TableRepair {
     }
 
     /**
-     * Thrown when a table's comparison cannot continue until an operator intervenes. It has written nothing wrong, and
-     * other tables are not affected.
+     * Thrown when a table's comparison cannot continue until an operator intervenes. Everything that the comparison has
+     * written so far is correct, and other tables are not affected.
      */
     static final class HaltException extends Exception {
         private static final long serialVersionUID = 1L;
@@ -114,8 +115,8 @@ public final class TableRepair {
     private long disturbancesAtPass;
 
     /**
-     * Whether the ledger table has stale records. If not, stale keys need no lookup and nothing needs deleting, which
-     * keeps an initial load fast.
+     * Whether the ledger table has stale records, which are not known to equal their rows. If it has none, rows can be
+     * written without a lookup and nothing needs deleting, which keeps an initial load fast.
      */
     private boolean hasStaleRecords;
 
@@ -222,8 +223,8 @@ public final class TableRepair {
                 finish();
                 return Step.DONE;
             }
-            // Start another pass: the writing pass after a probe, or one that fills in the unknown values which the
-            // stream wrote during this pass.
+            // Start another pass over the table. Either this pass was a read-only probe, or the stream wrote unknown
+            // values during it, which must be filled in.
             probe = null;
             beginPass();
         }
@@ -342,8 +343,8 @@ public final class TableRepair {
                 add(row.getKey(), format.value(row.getValue(), Map.of()), StoredRow.ABSENT);
             }
         }
-        // Fill in the unknown values of fresh records. No change since the cut-off LSN has set them, so the chunk has
-        // the right values even if its row is older than the record.
+        // Fill in the unknown values of records that are otherwise up to date. No change since the cut-off LSN has set
+        // those values, so the chunk has them right even if its row is older than the record.
         if (freshness.hasIncomplete() && freshness.disturbances() == disturbancesAtChunk) {
             writer.lookUp(List.copyOf(fresh.keySet()), (key, stored) -> {
                 byte[] json = stored.value();
@@ -394,9 +395,10 @@ public final class TableRepair {
     }
 
     /**
-     * Continues the scan for records without a row, and returns whether it has finished. It deletes them, or in a probe
-     * halts if they suggest that an erased row has a new key. The scan's snapshot may be old, but a record that is
-     * still stale has not changed since.
+     * Continues the scan for records that have no row, and returns whether the scan has finished. It deletes those
+     * records. In a read-only probe it deletes nothing, and halts if such a record suggests that an erased row has a
+     * new key. The scan's snapshot may be old, which is safe because a record that is still stale has not changed
+     * since.
      */
     private boolean sweep() throws IOException, HaltException {
         if (!hasStaleRecords || (probe == null ? comparison.events() : !probe.foundNewRow)) {

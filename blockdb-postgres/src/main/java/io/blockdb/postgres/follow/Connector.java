@@ -55,8 +55,8 @@ public final class Connector {
     private final TriggerMaintenance triggers;
 
     /**
-     * Whether a write has ever found an unexpected record in the ledger. From then on every event key is looked up,
-     * because one reused key makes more likely.
+     * Whether a write has ever found an unexpected record in the ledger. From then on, the key of every outbox event is
+     * looked up before it is written, because an outbox that has reused one key will probably reuse more.
      */
     private boolean sawWriteConflict;
 
@@ -67,8 +67,8 @@ public final class Connector {
     private boolean repair;
 
     /**
-     * Whether {@code --failover} permits a gap, because the source is a promoted standby. It lasts for one connection,
-     * until the stream is known to continue the ledger.
+     * Whether {@code --failover} permits a gap, because the source is a promoted standby. The flag is set anew for each
+     * connection, and cleared once the stream is known to continue the ledger's history.
      */
     private boolean promoted;
 
@@ -112,8 +112,8 @@ public final class Connector {
                 }
                 return;
             } catch (SQLException e) {
-                // Also retry if a slot, publication or table is missing or unusable, because the next set-up reports
-                // the exact cause.
+                // Also retry if a slot, publication or table is missing or unusable. The set-up then runs again, and
+                // reports the exact cause.
                 boolean retryable = SqlSession.isTransient(e)
                         || String.valueOf(e.getSQLState()).matches("55...|42704|42P01");
                 retry(e, retryable, url + ": " + SqlSession.message(e));
@@ -240,8 +240,8 @@ public final class Connector {
             showProgress(source, assembler, writer, Long.MAX_VALUE);
             confirm(source, stream, writer.position().lsn());
         } catch (SQLException e) {
-            // Before PostgreSQL 18, decoding fails with undefined_object at a change from a time when the publication
-            // did not exist.
+            // Before PostgreSQL 18, decoding fails with undefined_object when it reaches a change that was made while
+            // the publication did not exist.
             if ("42704".equals(e.getSQLState()) && SqlSession.message(e).contains(slot)) {
                 throw new Publication(source).dropped();
             }
@@ -266,8 +266,8 @@ public final class Connector {
     }
 
     /**
-     * Confirms an LSN to the slot, and waits up to five seconds for the slot to advance. If it does not, the next
-     * stream merely replays some transactions.
+     * Confirms an LSN to the slot, and waits up to five seconds for the slot to advance. If the slot does not advance
+     * in time, the next stream merely replays some transactions.
      */
     private void confirm(Source source, ChangeStream stream, long lsn) throws SQLException {
         stream.confirm(lsn);

@@ -133,8 +133,8 @@ public record FollowRemoval(Source source, LedgerServer server, HashSecret secre
             }
             progress.warn("the last changes are not recorded: " + e.problem());
             if (all) {
-                // Write nothing, because the ledger may belong to another source. If it does not, its next connector
-                // detects the gap.
+                // Write nothing, because this ledger may belong to another PostgreSQL database. If the ledger is the
+                // right one, the next connector that starts on it detects the gap.
                 return false;
             }
         }
@@ -174,8 +174,8 @@ public record FollowRemoval(Source source, LedgerServer server, HashSecret secre
     }
 
     /**
-     * Marks the tables as removed in the ledger and records the gap. If the connector continues, it also takes them out
-     * of the publication.
+     * Marks the tables as removed in the ledger, and records the gap. If the connector continues, the tables are also
+     * taken out of the publication.
      *
      * @param others whether the connector continues with other tables or schemas, and so keeps its slot and publication
      */
@@ -198,8 +198,8 @@ public record FollowRemoval(Source source, LedgerServer server, HashSecret secre
     }
 
     /**
-     * Returns {@code REMOVED} states for the named tables that are still waiting to be added with their schema. These
-     * states keep {@code --schema} from ever adding them.
+     * Returns a {@code REMOVED} state for each named table that is in a captured schema, but has not been added yet.
+     * Storing these states keeps {@code --schema} from adding the tables later.
      */
     private Map<TableName, TableState> decline(FollowState state, Set<TableName> named)
             throws IOException, SQLException {

@@ -28,7 +28,7 @@ final class SourceClock {
     private final Interval period = new Interval(PERIOD);
     private long pendingMicros;
 
-    /** The LSN that the stream must reach before the pending watermark is recorded; 0 once it has been. */
+    /** The LSN that the stream must reach before the pending watermark is recorded; 0 if no watermark is pending. */
     private long markerLsn;
 
     SourceClock(Source source, MigrationWatcher watcher, LedgerWriter writer) {

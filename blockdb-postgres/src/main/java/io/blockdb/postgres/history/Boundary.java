@@ -26,7 +26,10 @@ record Boundary(@Nullable Cut before, Cut after) {
         boolean holdsAt(StoreSnapshot moment) throws IOException;
     }
 
-    /** Returns the boundary that the block at this height crosses, in a database without shards. */
+    /**
+     * Returns the boundary whose {@code after} snapshot ends with the block at this height, and whose {@code before}
+     * snapshot ends one block earlier. The database must have no shards.
+     */
     static Boundary at(long height) {
         return new Boundary(height == 0 ? null : new Cut(List.of(height - 1)), new Cut(List.of(height)));
     }

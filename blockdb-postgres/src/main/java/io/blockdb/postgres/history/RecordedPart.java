@@ -111,8 +111,8 @@ public final class RecordedPart {
 
     /**
      * Returns whether the transaction record was imported from another database, so that this ledger lacks the
-     * transaction's entries. A connector stores a position before its first transaction record, and a new one with each
-     * record, whereas an import writes the position only once.
+     * transaction's entries. A connector's batch always replaces an earlier position, whereas an import writes the
+     * position only once. So the record counts as imported unless its batch replaced a position.
      */
     public boolean isImported(TableName positions) throws IOException {
         Cut before = boundary.before();

@@ -20,11 +20,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * A time on the clock of a captured PostgreSQL database, as in {@code --at source:TIME}.
  *
- * <p>Each of a connector's batches writes its position, which includes the highest commit time so far. That value never
- * decreases, so a binary search finds the last ledger snapshot without later commits. No write request of the connector
- * spans two seconds of source time, so for a whole second that snapshot also has all earlier commits.
+ * <p>Each of a connector's batches writes the connector's position, which includes the highest commit time so far. That
+ * value never decreases, so a binary search finds the last ledger snapshot without later commits. The connector starts
+ * a new write request whenever the commit time enters a new second. If the requested time is a whole second, that
+ * snapshot therefore also has all earlier commits.
  *
- * @param follower the connector's name; empty if the database has only one connector
+ * @param follower the connector's name; may be empty if the database has only one connector
  * @param micros the source time, in microseconds since the epoch
  */
 public record SourceTime(String follower, long micros) {

@@ -11,8 +11,8 @@ import java.util.Set;
 
 /**
  * The transaction parts that a {@link LedgerWriter} has not written yet. It packs them into batches, and chooses the
- * batches of each request. These are called a <i>chain</i>, because each is written only if its predecessor was. A
- * chain never spans two seconds of source commit time.
+ * batches of each request. The batches of one request are called a <i>chain</i>, because each is written only if its
+ * predecessor was. All batches of a chain belong to the same second of source commit time.
  *
  * <p>Threading: not thread-safe.
  */
@@ -30,8 +30,8 @@ final class BatchQueue {
     private long queuedWeight;
 
     /**
-     * The maximum number of batches in the next request. It adapts, because another client's write ends a chain early,
-     * and the remaining batches must then be resent.
+     * The maximum number of batches in the next request. It shrinks when the server writes only some batches of a
+     * request, as it does if another client's write intervenes, because the remaining batches must be resent.
      */
     private int chainLength = 2;
 
@@ -89,8 +89,8 @@ final class BatchQueue {
     }
 
     /**
-     * Adds a part to the last batch, or to a new one. Returns those of its row writes whose keys were not queued
-     * before.
+     * Adds a transaction part to the last batch, or to a new batch. Returns the part's row writes whose keys were not
+     * queued before.
      */
     List<RowWrite> add(Part part) {
         int weight = part.weight();

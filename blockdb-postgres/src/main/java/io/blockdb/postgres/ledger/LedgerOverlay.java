@@ -41,8 +41,8 @@ public final class LedgerOverlay implements RowStore {
     private final Map<RowKey, StoredRow> changed = new LinkedHashMap<>();
 
     /**
-     * Records prefetched from the snapshot by recent lookups. More than one page is kept, because an event under a
-     * reused key needs several.
+     * Records prefetched from the snapshot by recent lookups. The results of several lookups are kept, because an
+     * outbox event under a reused key needs one lookup for each key variant that it tries.
      */
     private final Map<RowKey, StoredRow> prefetched = new HashMap<>();
 

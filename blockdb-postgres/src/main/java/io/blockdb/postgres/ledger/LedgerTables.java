@@ -77,7 +77,7 @@ public record LedgerTables(LedgerServer server, ConnectorName name) {
                                 .contains("admin")));
     }
 
-    /** A table definition that BlockDB lacks, and the command with which an administrator can apply it. */
+    /** A definition to create or alter a BlockDB table, and the command with which an administrator can apply it. */
     private record Step(Operation definition, String command) {}
 
     private List<Step> plan(Map<TableName, Boolean> events, Set<TableName> own, Set<TableName> proved)

@@ -49,8 +49,8 @@ import org.jspecify.annotations.Nullable;
  * nor a second connector can therefore write twice, and no erasure is overlooked. Batches that wait in the
  * {@link BatchQueue} are sent in one request, and share their fsyncs.
  *
- * <p>A request never spans two seconds of source commit time. For each second, some block of the ledger therefore ends
- * with exactly the transactions up to that second.
+ * <p>A new request begins whenever the source's commit time enters a new second. For each second, some block of the
+ * ledger therefore ends with exactly the transactions up to that second.
  *
  * <p>The connector's state changes only in a separate request, after all queued parts are written. Each queued part
  * therefore has the stored state, and a table is durably in doubt before the affected changes are written.
@@ -93,8 +93,8 @@ public final class LedgerWriter implements RowStore {
     private boolean assumesNewEventKeys;
 
     /**
-     * The principal as which the connector is authenticated. Null until first needed, and empty without authentication,
-     * when writers cannot be told apart.
+     * The principal as which the connector is authenticated, or null until first needed. It is empty if the server has
+     * no authentication, in which case writers cannot be told apart.
      */
     private @Nullable String principal;
 
@@ -194,7 +194,8 @@ public final class LedgerWriter implements RowStore {
         Map<RowKey, Recent> after = new HashMap<>();
         for (RowWrite row : part.rows()) {
             if (assumesNewEventKeys && row.mode() == RowWrite.Mode.EVENT && !recent.containsKey(row.key())) {
-                // Do not cache a new event, whose key is rarely read again. If it is, get() flushes the queue first.
+                // Do not cache a new outbox event, because its key is rarely read again. If the key is read, get()
+                // flushes the queue first.
                 continue;
             }
             Write write = row.resolve(cachedOrAbsent(row.key()), cachedOrAbsent(row.origin()), new Notes());
@@ -208,8 +209,8 @@ public final class LedgerWriter implements RowStore {
     }
 
     /**
-     * Returns the cached record of a key, or {@link StoredRow#ABSENT}. If an erasure has made it outdated, the write's
-     * condition fails, and the retry withholds the value.
+     * Returns the cached record of a key, or {@link StoredRow#ABSENT}. The record may have been erased since it was
+     * cached. A write that relies on it then fails its condition, and the retry withholds the value.
      */
     private StoredRow cachedOrAbsent(RowKey key) {
         Recent known = recent.get(key);
@@ -315,9 +316,7 @@ public final class LedgerWriter implements RowStore {
         store(position().with(next));
     }
 
-    /**
-     * Flushes the queue, and then stores a position, with any change of state, that is not tied to a transaction part.
-     */
+    /** Flushes the queue, and then stores a position and any changed connector state, without a transaction record. */
     public void store(Position next) throws IOException {
         flush();
         if (!next.equals(position)) {
@@ -345,7 +344,10 @@ public final class LedgerWriter implements RowStore {
         ownRecords.reach(TableBreaks.reachedAt(server, name.position(), lsn));
     }
 
-    /** Opens a recording gap for a table that should be captured, but cannot be added yet. */
+    /**
+     * Opens a recording gap for a table that should be captured, but cannot be added yet. Does nothing if the table
+     * already has recorded gaps.
+     */
     public void storeWaiting(String table) throws IOException {
         storeBreaks(table, TableBreaks::beforeLoad);
     }
@@ -431,9 +433,9 @@ public final class LedgerWriter implements RowStore {
     }
 
     /**
-     * Writes a position with its changed state, and optionally the transaction record of {@code part}. The states of
-     * thousands of tables need several batches. Only the last batch has the new position, the source's state and the
-     * transaction record, so after a crash before it the work is repeated.
+     * Writes a position and the changed connector state, and the transaction record of {@code part} unless that is
+     * null. The states of thousands of tables need several batches. Only the last batch has the new position, the
+     * source's state and the transaction record. After a crash before that batch, the work is repeated.
      */
     private void changeState(Position next, @Nullable Part part) throws IOException {
         storeEarlierBreaks();
@@ -447,8 +449,8 @@ public final class LedgerWriter implements RowStore {
     }
 
     /**
-     * Commits state writes in size-limited batches, except for the last batch, whose writes it returns for the caller
-     * to commit.
+     * Splits writes of connector state into size-limited batches, and commits all but the last batch. Returns the last
+     * batch's writes, for the caller to commit.
      */
     private List<Write> commitAllButLastBatch(List<Write> states) throws IOException {
         List<Write> writes = new ArrayList<>();
@@ -511,8 +513,8 @@ public final class LedgerWriter implements RowStore {
     }
 
     /**
-     * Writes at least the first batch of a request, and removes the written batches from the queue. After a conflict it
-     * rereads the records and retries, unless the stored position has changed.
+     * Sends batches in one request, of which at least the first is written, and removes the written batches from the
+     * queue. After a conflict it rereads the records and retries, unless the stored position has changed.
      */
     private void write(List<Batch> chain) throws IOException {
         for (int attempt = 1; ; attempt++) {

@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Builds the writes to the connector's position table and transaction table. Routine values get a {@link Bookkeeping}
  * tag, which hides them from {@code log} and the console. A tag's checksum covers the replaced value, so this class
- * caches the values of the position table. After another client's write one tag is wrong, which merely leaves that
- * entry visible.
+ * caches the values of the position table. If another client writes to that table, the next tag for the key is wrong,
+ * which merely leaves that entry visible.
  *
  * <p>Threading: not thread-safe.
  */
@@ -112,8 +112,8 @@ final class OwnRecords {
     }
 
     /**
-     * Returns the writes for the table states that differ between two positions. Each is preceded by the table's
-     * changed recording gaps, so no state becomes durable without them.
+     * Returns the writes for the table states that differ between two positions. A table's changed recording gaps are
+     * written before its state, so that no state becomes durable without its gaps.
      */
     List<Write> changedTables(@Nullable Position before, Position next) {
         Map<TableName, TableState> old = before == null || before.state().legacy()
@@ -122,8 +122,9 @@ final class OwnRecords {
         List<Write> writes = new ArrayList<>();
         if (!next.state().tables().equals(old)) {
             long confirmed = watermarkMicros > 0 ? watermarkMicros : Position.checkedBefore(next.latest());
-            // The time at which gaps end. A comparison ends after a WAL marker, whose commit time is in the position.
-            // An upgrade from 0.3.0 has no marker, and uses the local clock.
+            // The time at which open recording gaps end. Normally it is the position's latest commit time, which is
+            // that of the WAL marker before the end of the comparison, or later. An upgrade from 0.3.0 has no marker,
+            // and uses the local clock.
             long now = before != null && before.state().legacy()
                     ? ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now())
                     : next.latest();
@@ -172,7 +173,7 @@ final class OwnRecords {
 
     /**
      * Returns whether a part's transaction record may be hidden from listings, because the entries of its rows already
-     * show everything of interest. They can show an attribution mark only if the author has an end user.
+     * show everything of interest. Those entries can show an attribution mark only if their author has an end user.
      */
     private static boolean isRoutine(Part part, Notes notes) {
         return (part.kind().equals(Part.COMMIT) || part.kind().equals(Part.COPY))

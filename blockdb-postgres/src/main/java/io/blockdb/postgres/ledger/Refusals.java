@@ -25,9 +25,9 @@ final class Refusals {
     }
 
     /**
-     * Converts the violation of a constraint or unique index into an error that tells the operator to remove it.
-     * Correcting the row in PostgreSQL would not help, because the rejected version stays in the WAL. Other exceptions
-     * are returned unchanged.
+     * Converts the violation of a constraint or unique index into an error that tells the operator to remove that
+     * constraint or index. Correcting the row in PostgreSQL would not help, because the rejected version stays in the
+     * WAL. Other exceptions are returned unchanged.
      */
     static RuntimeException explained(RefusedException refusal, List<Write> writes) {
         boolean rule = refusal.reason() == RefusedException.Reason.RULE_VIOLATED;

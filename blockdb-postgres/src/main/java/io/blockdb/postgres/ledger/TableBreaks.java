@@ -63,16 +63,17 @@ record TableBreaks(List<Span> all) {
     }
 
     /**
-     * Returns the gaps of a table that should be captured but is not yet. If it has none, it gets an open gap for its
-     * initial load.
+     * Returns the gaps for a table that should be captured, but has not been added yet: these gaps, or if there are
+     * none, one open-ended gap for the initial load.
      */
     TableBreaks beforeLoad() {
         return all.isEmpty() ? new TableBreaks(List.of(new Span(Kind.LOAD, 0, 0, 0))) : this;
     }
 
     /**
-     * Returns these gaps plus an open one, for rows that differ from their records for no known reason. The start is
-     * unknown, so the new gap begins where the last one ended. A gap that is already open is kept instead.
+     * Returns these gaps plus an open-ended one, for rows that differ from their records for no known reason. The start
+     * is unknown, so the new gap begins where the last one ended. If the last gap is still open-ended, nothing is
+     * added.
      */
     TableBreaks withUndatedGap() {
         Span last = all.isEmpty() ? null : all.get(all.size() - 1);
@@ -96,8 +97,8 @@ record TableBreaks(List<Span> all) {
         List<Span> spans = new ArrayList<>(all);
         Kind kind = kindOf(next);
         if (spans.isEmpty()) {
-            // The first gap is normally the initial load. If the table was loaded before, by release 0.3.0 or into
-            // another database, its past is unconfirmed.
+            // The first gap is normally the initial load. If the table was loaded earlier, by release 0.3.0 or into
+            // another database, nothing confirms that its history is complete.
             spans.add(new Span(kind == Kind.LOAD || !next.wasPublished() ? Kind.LOAD : Kind.UNCONFIRMED, 0, 0, 0));
         }
         Span last = spans.get(spans.size() - 1);
@@ -140,8 +141,8 @@ record TableBreaks(List<Span> all) {
     }
 
     /**
-     * Parses the table state in an entry. Returns null if the entry has no valid state: another client wrote it, which
-     * stopped the connector until it was undone.
+     * Parses the table state in an entry, or returns null if the entry has no valid state. Such an entry comes from
+     * another client, and stopped the connector until the state was put back.
      */
     private static @Nullable TableState stateIn(Entry entry) {
         byte[] json = entry.revision().value();
@@ -158,8 +159,9 @@ record TableBreaks(List<Span> all) {
 
     /**
      * Returns the watermark that the connector had recorded before it read past an LSN, in microseconds since the epoch
-     * and at least 1. It uses binary search over ledger time. LSNs from an earlier WAL history can only make the result
-     * too early, which is harmless because a gap never begins before the previous one ends.
+     * and at least 1. It uses binary search over ledger time. Stored LSNs from an earlier WAL history can mislead the
+     * search, but only towards an earlier result. That is harmless, because a recording gap never begins before the
+     * previous gap ends.
      */
     static long reachedAt(LedgerServer server, TableName positions, long lsn) throws IOException {
         byte[] key = Position.KEY.getBytes(UTF_8);

@@ -9,9 +9,10 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Checks the view columns that the mirror's catalog lists for a table against the fields in the ledger's values. If two
- * columns would get the same name, the earlier one gets it, so a tampered order would show other values under that
- * name. Entries of different shards arrive in any order, so the order of any one ledger is accepted.
+ * Checks the view columns that the mirror's catalog lists for a table against the fields in the ledger's values. It
+ * also checks their order: if two columns compete for a name, the earlier column gets it, so a tampered order would
+ * show other values under that name. Entries of different shards arrive in any order, so the order of any one ledger is
+ * accepted.
  */
 final class ColumnCheck {
     /**
@@ -40,8 +41,8 @@ final class ColumnCheck {
     }
 
     /**
-     * Reports the columns that are missing from the mirrored table, or have lost their name or their slot to another
-     * column.
+     * Reports each column that is missing from the mirrored table, has lost its name to another column, or was pushed
+     * beyond the column limit.
      *
      * @param doubts receives the discrepancies that an erased value could explain, instead of {@code findings}
      */

@@ -23,8 +23,8 @@ final class ErasedRows {
     private final String marks;
 
     /**
-     * The current page of erasure marks for each table and ledger. A ledger's sequences only increase, so each page is
-     * read once.
+     * The current page of erasure marks for each table and ledger. A ledger's entries arrive in sequence order, so each
+     * page is read only once.
      */
     private final Map<List<String>, Page> pages = new HashMap<>();
 

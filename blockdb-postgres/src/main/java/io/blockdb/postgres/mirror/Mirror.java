@@ -45,8 +45,9 @@ final class Mirror {
     private long copied;
 
     /**
-     * Whether new tables were backfilled to the stored position. That position may lie inside a batch that continues in
-     * a new table, so the first commit waits until the stream has caught up.
+     * Whether newly added tables were backfilled to the stored position. That position may lie inside a batch that also
+     * writes to a new table. The first commit therefore waits until the stream has caught up, so that no batch is half
+     * visible.
      */
     private boolean backfilled;
 
@@ -121,7 +122,7 @@ final class Mirror {
     /**
      * Copies entries from the change stream and commits them periodically, until a failure occurs.
      *
-     * @param once whether to return on reaching the position at which the ledgers ended when the stream was opened
+     * @param once whether to return once it has copied all entries that existed when the stream was opened
      * @param committed runs after each commit
      */
     void follow(MirrorFeed feed, boolean once, Runnable committed) throws IOException, SQLException {

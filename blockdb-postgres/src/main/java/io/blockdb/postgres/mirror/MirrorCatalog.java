@@ -32,8 +32,8 @@ final class MirrorCatalog {
     }
 
     /**
-     * Takes the advisory lock that makes this connection the schema's only mirror until it closes. Creates the schema
-     * and the metadata tables if they are missing.
+     * Takes an advisory lock, which keeps other mirrors out of the schema until this connection closes. Creates the
+     * schema and the metadata tables if they are missing.
      */
     void lock() throws SQLException {
         long key = Long.parseLong(sql.value("SELECT hashtextextended(?, 0)", state));

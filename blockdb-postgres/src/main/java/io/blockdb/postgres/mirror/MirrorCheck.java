@@ -17,8 +17,9 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Implements {@code mirror --check}: compares the mirror with the ledger. It rebuilds the mirror as temporary objects,
- * and has PostgreSQL compare the two in one snapshot. It changes nothing, so a mirror may be running meanwhile.
+ * Implements {@code mirror --check}: compares the mirror with the ledger. It builds a second copy from the ledger in
+ * temporary tables and views, and has PostgreSQL compare both copies in one snapshot. It changes nothing else, so a
+ * mirror may be running meanwhile.
  */
 final class MirrorCheck implements Report {
 

@@ -192,7 +192,7 @@ final class MirrorFeed implements AutoCloseable {
 
     /**
      * Passes the mirrored tables' entries to the handler, up to {@link #end} or the mirror's position {@code copy},
-     * whichever is later. Fails if that position is not in the ledgers' history.
+     * whichever is later. Fails if {@code copy} is not in the ledgers' history.
      */
     void replay(MirrorPosition copy, EntryHandler handler) throws IOException, SQLException {
         open(server, tables, null, copy, progress).close();

@@ -73,8 +73,8 @@ final class MirroredTable {
     }
 
     /**
-     * Adds a field column, unless it exists or the column limit is reached. Warns if the field's values will not be in
-     * a column with the field's name.
+     * Adds a field column, unless it exists or the column limit is reached. Warns if the column gets a name other than
+     * the field's, and when the limit first keeps a column out.
      */
     void add(FieldColumn column, Consumer<String> warnings) {
         if (overflowed || columns.containsKey(column)) {

@@ -81,9 +81,9 @@ final class FollowMetrics {
     }
 
     /**
-     * Notes that the ledger has all commits before an LSN, and updates the lag. In a backlog, the lag follows from
-     * commit times. An idle source has no commits, so its lag follows from when the WAL's end, now reached, was
-     * sampled.
+     * Notes that the ledger has all commits before an LSN, and updates the replication lag. During a backlog, the lag
+     * is measured from the latest recorded commit time. An idle source has no commits, so the end of the WAL is also
+     * sampled: once the ledger reaches a sampled LSN, it is complete up to the time of that sample.
      */
     void reached(long lsn, Position stored) {
         state = stored.state();

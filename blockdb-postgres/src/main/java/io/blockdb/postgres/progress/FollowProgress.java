@@ -41,8 +41,8 @@ public final class FollowProgress implements AutoCloseable {
     private boolean upToDate;
 
     /**
-     * Whether the command is streaming and confirming LSNs. Only then could commits wait for it as a synchronous
-     * standby.
+     * Whether the command is streaming and confirming LSNs. Only then could PostgreSQL treat the connector as a
+     * synchronous standby, and make commits wait for it.
      */
     private boolean streaming;
 
@@ -145,8 +145,8 @@ public final class FollowProgress implements AutoCloseable {
     }
 
     /**
-     * Queries the replication slot for the metrics, and warns if it retains too much WAL. The query also detects a
-     * shutdown of PostgreSQL, which would otherwise wait for the stream.
+     * Queries the replication slot for the metrics, and warns if the slot retains too much WAL. The query also fails if
+     * PostgreSQL is shutting down. That ends the stream, for which the shutdown would otherwise wait.
      */
     public void watchSlot(Source source) throws SQLException {
         Source.Slot slot = source.slot();
@@ -231,8 +231,8 @@ public final class FollowProgress implements AutoCloseable {
      */
     public void warnOfLostColumns(TableState former, SourceTable table, ColumnChoice next, Set<String> named) {
         List<String> lost = former.columnsLostIn(table, next).stream()
-                // Warn anyway if the name was already excluded: an old --exclude option may mean the column that had
-                // this name before.
+                // Warn anyway if the name was already excluded. The --exclude option may then be an old one, meant for
+                // another column that used to have this name.
                 .filter(name -> !named.contains(name)
                         || former.choice().excluded().names().contains(name))
                 .toList();

@@ -8,8 +8,8 @@ import java.util.Locale;
 
 /**
  * The stored fact that a table is <i>in doubt</i>: its records may differ from PostgreSQL's rows, for example after a
- * migration. It is made durable before any change that follows its cause is written, and only a complete table
- * comparison ends it. Overlapping causes merge into one doubt.
+ * migration. The doubt is made durable before any later change of the table is written. While the table is captured,
+ * only a complete table comparison ends it. Overlapping causes merge into one doubt.
  *
  * @param since the last source time at which the table is known to have been in sync, in microseconds since the epoch;
  *     0 if unknown

@@ -24,16 +24,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connector's persistent state, apart from its WAL position. It rarely changes, so it is stored separately in the
- * position table: one record for the source, and one for each table.
+ * A connector's persistent state, apart from its WAL position. The state rarely changes, so it has its own records in
+ * the position table: one for the source, and one for each table.
  *
  * @param epoch the first component of the keys of transaction records. It starts at 1, and {@link #afterGap} increments
  *     it
  * @param tables the table states, by ledger table name, which never changes
  * @param incidents the most recent gaps and repairs, which {@code --check} lists
  * @param schemas the schemas whose new tables are captured automatically, sorted
- * @param lastLoss the time of the last possible loss of blocks in a shard after which all tables were put in doubt, in
- *     microseconds since the epoch; 0 if there was none
+ * @param lastLoss the last time at which a shard may have lost blocks, among the losses that the connector has handled.
+ *     In microseconds since the epoch; 0 if there was none
  * @param legacy whether release 0.3.0 wrote this state. See {@link Takeover}
  */
 public record FollowState(
@@ -72,7 +72,9 @@ public record FollowState(
         return select(table -> table.doubt() != null);
     }
 
-    /** Returns whether a table that last had this PostgreSQL name has been without an OID since a restore. */
+    /**
+     * Returns whether some table lost its OID in a restore of PostgreSQL, and had {@code name} as its last name there.
+     */
     public boolean hasUnbound(String name) {
         return !select(table -> table.isUnbound(name)).isEmpty();
     }
@@ -194,8 +196,8 @@ public record FollowState(
     }
 
     /**
-     * Serialises the source's record, without the table states. It omits the field {@code tables}, which release 0.3.0
-     * requires, so that release rejects the state.
+     * Serialises the source's record, without the table states. The field {@code tables} is left out, which makes
+     * release 0.3.0 reject this state.
      */
     public byte[] toJson() {
         if (legacy) {
@@ -227,8 +229,8 @@ public record FollowState(
     /**
      * Parses the source's record.
      *
-     * @param tables the separately stored table states. They are ignored for a state of release 0.3.0, where they are
-     *     left over from an interrupted upgrade
+     * @param tables the separately stored table states. They are ignored if release 0.3.0 wrote the source's record,
+     *     because they can then only be left over from an interrupted upgrade
      */
     static FollowState parse(ResponseFields json, Map<TableName, TableState> tables) throws IOException {
         boolean legacy = json.has("tables");

@@ -52,8 +52,8 @@ public final class FollowedTables {
     }
 
     /**
-     * Returns, by key, the records of a table that must be carried into a new database even if that starts without
-     * records. These are only the column selections in a connector's position table.
+     * Returns, by key, the records of a table that a new database needs even if it otherwise starts empty. These are
+     * the column selections in a connector's position table. Other tables have no such records.
      */
     public static Map<String, byte[]> recordsToKeep(StoreSnapshot snapshot, TableName table) throws IOException {
         Map<String, byte[]> records = new TreeMap<>();
@@ -83,8 +83,8 @@ public final class FollowedTables {
     }
 
     /**
-     * Returns the placeholder value that an erased row needs in a new database. Without it, the connector would record
-     * the row there again.
+     * Returns the placeholder value that stands for an erased row in a new database. Without the placeholder, the
+     * connector would record the row there again.
      */
     public static byte[] erasedRow() {
         return StoredRow.ERASED_BEFORE_IMPORT.clone();

@@ -91,8 +91,9 @@ public record Position(
     }
 
     /**
-     * Returns a source time after which the connector must have read all table definitions, given that it recorded a
-     * commit at {@code latest}. It is two catalog periods earlier, in microseconds since the epoch, and at least 0.
+     * Returns a time, in microseconds since the epoch and at least 0, that precedes the connector's last read of all
+     * table definitions. It is two catalog periods before {@code latest}, the commit time of a transaction that the
+     * connector has recorded.
      */
     public static long checkedBefore(long latest) {
         return Math.max(0, latest - 2 * TimeUnit.SECONDS.toMicros(CATALOG_PERIOD.toSeconds()));

@@ -63,8 +63,8 @@ public interface RowStore {
     Cursor scan(TableName table) throws IOException;
 
     /**
-     * Passes on the record that a read has found under a key that is about to be written, so that the write may need no
-     * further read.
+     * Tells the store which record a read has found under a key. The key is about to be written, and the write may then
+     * need no further read.
      */
     default void expect(RowKey key, StoredRow stored) {}
 

@@ -49,8 +49,8 @@ public record StoredRow(long sequence, boolean erased, byte @Nullable [] value) 
     public static final byte[] WITHHELD = "{\"$withheld\":\"erased under an earlier key\"}".getBytes(UTF_8);
 
     /**
-     * The placeholder value of a row that was erased in the database from which {@code export --definitions} copied it.
-     * It keeps the connector from recording the row again.
+     * The placeholder value of a row that was erased in an earlier database, before {@code export --definitions} copied
+     * that database. The placeholder keeps the connector from recording the row again.
      */
     static final byte[] ERASED_BEFORE_IMPORT = "{\"$withheld\":\"erased in an earlier database\"}".getBytes(UTF_8);
 
@@ -115,8 +115,8 @@ public record StoredRow(long sequence, boolean erased, byte @Nullable [] value) 
     }
 
     /**
-     * Reads a prefix of these keys, which belong to one table, and returns its length. The server limits the bytes of a
-     * page.
+     * Reads the records under the first of these keys, as many as fit into one response, and returns how many keys it
+     * has read. All keys must belong to one table.
      */
     private static int readPage(LedgerServer server, @Nullable Cut at, List<RowKey> keys, Visitor visitor)
             throws IOException {

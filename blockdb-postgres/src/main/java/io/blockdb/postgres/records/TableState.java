@@ -96,8 +96,8 @@ public record TableState(
     }
 
     /**
-     * Returns whether this connector has ever captured the table. It has not if the table was removed while it was
-     * waiting to be added, or if the state only holds an inherited column selection.
+     * Returns whether this connector has ever captured the table. The result is false if the table was removed before
+     * it could be added, or if the state only holds an inherited column selection.
      */
     public boolean wasPublished() {
         return status != Status.REMOVED || membership != 0;
@@ -131,8 +131,8 @@ public record TableState(
     }
 
     /**
-     * Returns this state with the table in doubt. If it already is, the doubt keeps its start time, and takes the cause
-     * with the higher precedence.
+     * Returns this state with the table in doubt. If the table is already in doubt, the doubt keeps its start time, and
+     * takes the cause with the higher precedence.
      */
     public TableState doubted(Doubt.Cause cause, long since) {
         return with(
@@ -185,15 +185,15 @@ public record TableState(
     }
 
     /**
-     * Returns this state bound to the table's OID and column numbers in a restored database. If the column selection is
-     * ambiguous there, the state ends as if the table were dropped, and the restored table waits to be added as its
-     * successor.
+     * Returns this state with the OID and column numbers that the table has in a restored database. If the column
+     * selection is ambiguous there, the table is marked as dropped instead, and the restored table must be added as its
+     * replacement.
      *
-     * @param found the table in the restored database, or null if that lacks it
+     * @param found the table in the restored database, or null if that database lacks it
      */
     public TableState restoredAs(@Nullable SourceTable found) {
-        // Discard the old membership OID. It may now be that of another table, which --remove would then take out of
-        // the publication.
+        // Discard the old OID of the table's pg_publication_rel row. That OID may now belong to another table, which
+        // --remove would then take out of the publication.
         long newMembership = found != null && found.membership() != 0 ? found.membership() : LOST_MEMBERSHIP;
         TableState unbound = new TableState(
                 events,
@@ -213,13 +213,13 @@ public record TableState(
             return status == Status.FOLLOWED ? unbound.ended(Status.DROPPED) : unbound;
         }
         ColumnChoice bound = unbound.choiceFor(found);
-        // pg_upgrade can keep the slot. Its pending changes can be decoded only if the numbers of dropped columns stay
-        // ruled out.
+        // pg_upgrade can keep the slot, with its pending changes. To match their columns, keep the baseline of column
+        // numbers, which shows that the columns dropped earlier cannot be in those rows.
         if (doubt == null && found.definition().numberedColumns().containsAll(definition.numberedColumns())) {
             bound = bound.settled(definition.numberedColumns());
         }
-        // Only renumber the definition. It keeps its names and types, so that the next catalog read records what else
-        // has changed.
+        // Update only the column numbers in the definition. Keep the old names and types, so that the next catalog read
+        // detects and records any other change.
         return new TableState(
                 events,
                 List.of(found.oid()),
@@ -290,8 +290,8 @@ public record TableState(
     }
 
     /**
-     * Returns the state that a new database without this table's records inherits: only the column selection, for
-     * whichever table has the current name.
+     * Returns the state that a new BlockDB database inherits if it starts without this table's records. That state has
+     * only the column selection, which will apply to any PostgreSQL table with the current name.
      */
     TableState onlyChoice() {
         return new TableState(
@@ -346,8 +346,9 @@ public record TableState(
                             : "Start the connector with --exclude for their new names. If they have none, start it"
                                     + " with --columns");
         }
-        // Check the column order only if the table may be a restored one, because a rebuilt table can have any order.
-        // With the same types and names, it may be a restored table with swapped column names.
+        // Check the column order only if the table may have been restored, because a restore keeps the order and a
+        // rebuild need not. A replacement with the same column types and names counts as possibly restored: two of its
+        // columns may have swapped names.
         boolean sameShape = status == Status.DROPPED && definition.hasShapeOf(table.definition());
         problem = awaitsRestored || sameShape ? binding.doubtAboutOrder() : null;
         return problem == null

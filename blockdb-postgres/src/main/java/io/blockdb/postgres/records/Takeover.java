@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
  *
  * <p>That release stored all tables in the source's record, each with a catalog fingerprint instead of a definition. An
  * unchanged fingerprint proves that the table has not been migrated since its last comparison, so the current
- * definition can be adopted without another one.
+ * definition can be adopted without another comparison.
  */
 public final class Takeover {
 
@@ -70,8 +70,9 @@ public final class Takeover {
             tables.put(name, found == null ? judged : judged.seenAs(found));
         }
         source.sql().execute("COMMIT");
-        // Release 0.3.0 did not store the publication's owner. If the version differs, a new owner cannot be
-        // distinguished from new options, so keep the old version.
+        // Release 0.3.0 did not store the publication's owner. If the publication's version differs, a new owner cannot
+        // be distinguished from changed options. Keep the old version then, so that the difference is reported as a
+        // gap.
         Publication.Version now = reading.publication();
         boolean unaltered = now.oid() == old.publication().oid()
                 && now.version() == old.publication().version();

@@ -35,11 +35,11 @@ import org.postgresql.replication.PGReplicationStream;
  * overtakes them. Changes keep their relative order, so a position inside a transaction stays valid.
  *
  * <p>Each standby status update requests a keepalive. A healthy connection is therefore never silent, and the socket's
- * deadline detects a lost one.
+ * deadline detects a lost connection.
  *
- * <p>PostgreSQL's shutdown waits until the stream has confirmed everything or has ended. While BlockDB does not
- * respond, the connector's main thread can do neither, so the reader thread ends the stream. It does so only for a
- * shutdown: a slow step, such as a large truncation, must not lose the connection.
+ * <p>PostgreSQL's shutdown waits until the stream has confirmed everything or has ended. While the connector's main
+ * thread waits for an unresponsive BlockDB, it can neither confirm nor end the stream, so the reader thread ends it.
+ * The reader thread does so only for a shutdown: a slow step, such as a large truncation, must not lose the connection.
  *
  * <p>Threading: only one thread at a time may call the public methods.
  */
@@ -197,8 +197,8 @@ public final class ChangeStream implements AutoCloseable {
     }
 
     /**
-     * Returns whether a message equals the author trigger's previous one, and can be dropped. The trigger emits a
-     * message for each statement, and often the same one.
+     * Returns whether a message repeats the author trigger's previous message, and can be dropped. The trigger emits a
+     * message for each statement, so repeats are common.
      */
     private boolean isRepeated(LogMessage message) {
         return message.equals(lastOfTrigger);

@@ -49,8 +49,8 @@ public final class ChunkReader {
     private static final int ROWS_MAX = 20_000;
 
     /**
-     * The approximate size limit of a chunk. It bounds the heap, and the duration of the commit, which reads the TOAST
-     * values and is subject to no timeout.
+     * The approximate limit on the bytes of a chunk. It bounds heap use. It also bounds the duration of the cursor's
+     * {@code COMMIT}, which reads the TOAST values and is subject to no timeout.
      */
     private static final long BYTES_MAX = 6 << 20;
 
@@ -115,8 +115,8 @@ public final class ChunkReader {
             }
             source.sql().execute("ROLLBACK; CLOSE ALL");
             if (state.equals(QUERY_CANCELED)) {
-                // Reduce the chunk size, and at the minimum raise the timeout instead. With thousands of partitions
-                // planning alone can exceed it, and the comparison must still finish.
+                // Reduce the chunk size or, if it is at its minimum, raise the timeout. With thousands of partitions,
+                // planning alone can exceed the timeout, and the comparison must still finish.
                 statementMillis =
                         rowLimit > ROWS_MIN ? statementMillis : Math.min(2 * statementMillis, STATEMENT_MILLIS_MAX);
                 rowLimit = Math.max(ROWS_MIN, rowLimit / 8);
@@ -259,8 +259,8 @@ public final class ChunkReader {
         }
         boolean full = bytes >= BYTES_MAX;
         Chunk chunk = new Chunk(format, fetched, !full && fetched.size() < rowLimit);
-        // Adapt the row limit. PostgreSQL computes the size of every row up to the limit, so it should not be far above
-        // what fits.
+        // Adapt the row limit to the number of rows that fit into a chunk. PostgreSQL computes the size of every row up
+        // to the limit, so a much higher limit would waste work.
         rowLimit = Math.max(ROWS_MIN, Math.min(ROWS_MAX, full ? fetched.size() + 1 : 4 * rowLimit));
         return chunk;
     }

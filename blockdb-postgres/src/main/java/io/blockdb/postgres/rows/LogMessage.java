@@ -40,7 +40,8 @@ public sealed interface LogMessage {
     record Keepalive(long lsn) implements LogMessage {}
 
     /**
-     * The description of a table, which pgoutput sends before its first change and after its definition changes.
+     * The description of a table. pgoutput sends it before the table's first change, and again after the table's
+     * definition has changed.
      *
      * @param fullIdentity whether the table has {@code REPLICA IDENTITY FULL}
      * @param identity the columns of the replica identity, which the WAL has for an old row
@@ -251,8 +252,8 @@ public sealed interface LogMessage {
         }
         List<Cell> after = tuple(in);
         for (int i = 0; i < after.size(); i++) {
-            // Take an unchanged TOAST value from the old row, unless that has NULL, which also stands for a column
-            // outside the replica identity.
+            // Take an unchanged TOAST value from the old row, unless the old row has NULL there. That NULL only means
+            // that the column is outside the replica identity.
             if (after.get(i).kind() == Cell.Kind.UNCHANGED && first.get(i).kind() != Cell.Kind.NULL) {
                 after.set(i, first.get(i));
             }

@@ -247,8 +247,8 @@ public final class RowFormat {
     }
 
     /**
-     * Returns a record that predates appended columns, with nulls added for them. Returns null if the stored value is
-     * not such a record.
+     * Returns a stored record with a null field added for each column that was appended since the record was written.
+     * Returns null if the record's fields are not a proper prefix of this format's fields.
      */
     public byte @Nullable [] withAppendedNulls(byte @Nullable [] stored) {
         Map<String, String> fields = new LinkedHashMap<>(JsonText.fields(stored));

@@ -27,8 +27,8 @@ public final class TypeConverters {
     private final Map<Long, UnaryOperator<String>> known = new HashMap<>();
 
     /**
-     * The name of the built-in base type, or an empty string, for each user-defined type that pgoutput has described.
-     * It is the fallback if that type has been dropped since.
+     * For each user-defined type that pgoutput has described, the name of its built-in base type, or an empty string.
+     * Values are converted as that base type if the user-defined type has been dropped since.
      */
     private final Map<Long, String> announced = new HashMap<>();
 
@@ -63,8 +63,8 @@ public final class TypeConverters {
     }
 
     /**
-     * Returns the converter for the type with this OID. It returns valid JSON for any input, because a value in the WAL
-     * may predate the type's current definition.
+     * Returns the converter for the type with this OID. The converter returns valid JSON for any input, because a value
+     * in the WAL may predate the type's current definition.
      */
     UnaryOperator<String> of(long type) throws SQLException {
         UnaryOperator<String> converter = known.get(type);

@@ -149,7 +149,7 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
     }
 
     /**
-     * Returns the state with the tables that the command's options name added.
+     * Adds the tables that the command's options name, and returns the new state.
      *
      * @param restart the cause for which all captured tables must be compared again; null if they need not be
      */
@@ -167,8 +167,8 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
     }
 
     /**
-     * Returns whether the slot is unreadable only because the stream has reached the drop of its publication, and that
-     * gap is already recorded.
+     * Returns whether the slot is unreadable only because the stream has reached the point at which the publication was
+     * dropped, and the gap for that drop is already recorded.
      */
     private boolean isDrainedUpToDrop(Position position, String unreadable) {
         return new Publication(source).dropped().problem().equals(unreadable)
@@ -177,8 +177,8 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
 
     /**
      * Returns whether the source is a promoted standby: it is on a later timeline that contains all of the ledger's
-     * history, and the publication is unchanged. A clone stays on its timeline, and a former primary has an earlier
-     * one.
+     * history, and its publication is intact. This rules out a clone, which stays on the same timeline, and a former
+     * primary, which is on an earlier timeline.
      */
     public boolean isPromoted() throws IOException, SQLException {
         if (!writer.hasPosition()) {
@@ -196,8 +196,10 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
     }
 
     /**
-     * Throws unless the replication slot can resume at a position. A position is always stored before the slot is
-     * created, so a slot without a {@code stored} position is rejected too.
+     * Throws unless the replication slot can resume at a position. The connector always stores a position before it
+     * creates the slot, so a slot is also rejected if the ledger has no position.
+     *
+     * @param stored whether the ledger has a position
      */
     public static void requireLog(Source source, boolean stored, Source.Identity identity, Position position)
             throws IOException, SQLException {
@@ -231,8 +233,9 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
     }
 
     /**
-     * Removes from the column selections the numbers that their tables have not assigned, which release 0.4.0 could
-     * keep across a restore. Tables in doubt are skipped, because their selection may be newer than their definition.
+     * Removes from each column selection the column numbers that its table has not assigned yet. Release 0.4.0 could
+     * keep such numbers across a restore. Tables in doubt are skipped, because their selection may be newer than their
+     * stored definition.
      */
     private static FollowState withoutUnusedNumbers(FollowState state) {
         Map<TableName, TableState> corrected = new TreeMap<>();
@@ -245,13 +248,13 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
     }
 
     /**
-     * Finds the state's tables in another database, by name and, for renamed tables, by OID. {@code pg_upgrade} keeps
-     * OIDs, but a restored dump keeps only names. An old OID may then belong to any table, even to the same table with
-     * other column numbers.
+     * Finds the state's tables in another PostgreSQL database, by name and, for renamed tables, by OID.
+     * {@code pg_upgrade} keeps OIDs, but a restored dump keeps only names. After such a restore, an old OID may belong
+     * to any table, and a table that has its old OID by chance may have other column numbers.
      */
     private FollowState rebind(FollowState state) throws IOException, SQLException {
         SourceCatalog catalog = new SourceCatalog(source);
-        // Match captured tables first, because one of them may have the last name of a removed table.
+        // Match captured tables first, because a captured table may have taken the name of a removed table.
         List<TableName> sought = new ArrayList<>(state.followed());
         sought.addAll(state.select(table -> table.status() == TableState.Status.REMOVED));
         Map<String, Long> named = catalog.resolve(
@@ -278,11 +281,11 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
     }
 
     /**
-     * Rebinds column selections by name after the database was restored to an earlier time. Such a restore keeps table
-     * OIDs, but reassigns the numbers of the columns that it lost.
+     * Matches column selections to their columns again, by name, after the database was restored to an earlier time.
+     * Such a restore keeps table OIDs, but the numbers of the columns that it lost can be assigned to other columns.
      *
      * @param rewound whether the WAL history shows such a restore. Otherwise only tables whose highest column number
-     *     has decreased are rebound
+     *     has decreased are matched again
      */
     private FollowState rebindColumns(FollowState state, boolean rewound) throws IOException, SQLException {
         List<TableName> chosen = state.select(table ->
@@ -369,8 +372,8 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
     }
 
     private void createSlot() throws IOException, SQLException {
-        // Drop any existing slot. Its creation was interrupted or a repair has abandoned it, so the ledger needs
-        // nothing from it.
+        // Drop any existing slot. The ledger needs nothing from it: either its creation was interrupted, or a repair
+        // has abandoned it.
         source.dropSlot();
         writer.store(writer.position().advancedTo(SourceSnapshot.createSlot(source, progress)));
         progress.watchSlot(source);

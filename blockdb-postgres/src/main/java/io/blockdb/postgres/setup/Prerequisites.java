@@ -57,8 +57,8 @@ public final class Prerequisites {
         check(new SourceSettings(source)::require);
         check(source::requireReplicationRight);
         check(this::checkNewTables);
-        // If the set-up reported the same problem, keep only the one found here. Its statement also covers the tables
-        // that the set-up would have left waiting.
+        // If the set-up's error repeats a problem that was found here, keep only the version found here. Its corrective
+        // statement covers more tables, including those that the set-up would have added later.
         missing.addAll(
                 0,
                 refusal.each().stream()

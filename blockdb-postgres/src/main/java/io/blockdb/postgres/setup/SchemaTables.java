@@ -49,8 +49,9 @@ public record SchemaTables(Source source) {
     /**
      * The tables that are not captured, for the status and check reports.
      *
-     * @param waiting the reason why each table that {@code --schema} covers, or that replaces a captured table, has not
-     *     been added. It also lists captured tables' new columns that await a decision
+     * @param waiting one line for each table that should be captured but has not been added, with the reason. Such a
+     *     table is covered by {@code --schema}, or replaces a captured table. There is also a line for each captured
+     *     table whose new columns await an operator's decision
      * @param others the names of all other uncaptured tables
      */
     public record Unfollowed(List<String> waiting, List<String> others) {
@@ -182,8 +183,9 @@ public record SchemaTables(Source source) {
     }
 
     /**
-     * Returns why a table may not be added even though it is named explicitly, or null if it may. It may be a renamed
-     * table for which an earlier BlockDB database has left a column selection.
+     * Returns why a table may not be added even though the command names it, or null if it may. The one reason is that
+     * the table resembles a table, now missing, whose column selection was inherited from an earlier BlockDB database.
+     * It may be that table under a new name.
      */
     @Nullable
     FollowException objectionToNamed(FollowState state, SourceTable table, ColumnChoice choice) throws SQLException {
@@ -212,10 +214,10 @@ public record SchemaTables(Source source) {
     }
 
     /**
-     * Returns whether a definition looks like a copy of a table with excluded columns: it has most of that table's
-     * columns, including an excluded one. Backups, detached partitions and replacement tables look like that, whereas
-     * one shared name alone would hold up too many tables. The excluded column may have been renamed in either table,
-     * so a former name also counts, and so does an identical sequence of column types.
+     * Returns whether a table looks like a copy of {@code other}, a table with excluded columns. That is the case if it
+     * has most of that table's columns, including an excluded one, as backups, detached partitions and replacement
+     * tables do. Requiring only one shared name would block too many tables. The excluded column may have been renamed
+     * in either table, so a former name also counts, and so does an identical sequence of column types.
      */
     private static boolean isCopyOf(TableState other, SourceDefinition definition) {
         ColumnChoice choice = other.choice();
@@ -242,7 +244,10 @@ public record SchemaTables(Source source) {
         return definition.numberedColumns().stream().map(SourceColumn::name).collect(Collectors.toSet());
     }
 
-    /** Lists the uncaptured tables, and why each waiting one has not been added. It changes nothing. */
+    /**
+     * Lists the uncaptured tables. For each table that should be captured, it gives the reason why the table has not
+     * been added. This method changes nothing.
+     */
     public Unfollowed survey(FollowState state) throws IOException, SQLException {
         List<Found> found = find(state);
         List<Found> wanted = Stream.concat(

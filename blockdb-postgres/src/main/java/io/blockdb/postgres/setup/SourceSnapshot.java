@@ -7,11 +7,13 @@ import java.sql.SQLException;
 import java.util.List;
 
 /**
- * An exported PostgreSQL snapshot with exactly the commits before one LSN, for the consistency check. It holds no table
- * locks: each chunk query imports it in a transaction of its own.
+ * An exported PostgreSQL snapshot that includes exactly the commits before one LSN. The consistency check reads tables
+ * in it. Keeping the snapshot open locks no table, because each chunk query imports the snapshot in a short transaction
+ * of its own.
  *
- * <p>Only the creation of a replication slot ties a snapshot to an LSN, and it waits for the open write transactions of
- * all databases. The connector therefore works without such a snapshot, and creates its slot only once.
+ * <p>Such a snapshot can be obtained only by creating a replication slot, which waits for the open write transactions
+ * of all databases. To avoid that wait, the connector itself uses no such snapshot. It only creates its permanent slot,
+ * with {@link #createSlot}.
  */
 public final class SourceSnapshot implements AutoCloseable {
 

@@ -55,8 +55,8 @@ import org.jspecify.annotations.Nullable;
 public final class TableAdmission {
 
     /**
-     * The {@code lock_timeout} for adding a table to the publication. That waits behind a migration or vacuum of the
-     * table, and would stall the stream.
+     * The {@code lock_timeout} for adding a table to the publication. The statement would otherwise wait for a
+     * migration or vacuum of the table, and stall the stream.
      */
     private static final int LOCK_MILLIS = 100;
 
@@ -69,8 +69,8 @@ public final class TableAdmission {
     private final FollowProgress progress;
 
     /**
-     * The OIDs of new tables that cannot be added because their predecessors have erased records. Checking that scans a
-     * whole ledger table, so it is repeated only every few minutes.
+     * The OIDs of new tables that cannot be added, because their initial load could bring back rows that were erased in
+     * another ledger table. That check scans a whole ledger table, so it is repeated only every few minutes.
      */
     private final Set<Long> blockedByErasures = new HashSet<>();
 
@@ -158,8 +158,8 @@ public final class TableAdmission {
                     continue; // Column options left in a service's command do not undo a removal.
                 }
                 requireCertain(state, table, choice);
-                // Fail instead of letting the table wait like others in its schema: without a stored table state, its
-                // column selection would be lost.
+                // Fail instead of postponing the table, as --schema does for other tables. A postponed table has no
+                // stored state, so its column selection would be lost.
                 FollowException objection = named.containsKey(given)
                         ? schemas.objectionToNamed(state, table, choice)
                         : SchemaTables.objection(state, table, choice);
@@ -219,13 +219,13 @@ public final class TableAdmission {
 
     /**
      * Adds the existing tables of newly captured schemas to the candidates, including tables that were once removed.
-     * Tables that must wait are skipped, and the first catalog poll reports them.
+     * Tables that cannot be added without an operator are skipped, and the first catalog poll reports them.
      */
     private void addTablesOf(Set<String> added, FollowState state, Map<TableName, Candidate> candidates)
             throws IOException, SQLException {
         Set<Long> named = new HashSet<>();
-        // Include this command's own candidates, so that a table also waits if it looks like a copy of one whose
-        // columns are being excluded now.
+        // Include this command's own candidates, so that a table is also postponed if it looks like a copy of a table
+        // whose columns this command excludes.
         Map<TableName, TableState> planned = new TreeMap<>();
         candidates.forEach((name, each) -> {
             named.add(each.table().oid());
@@ -268,7 +268,10 @@ public final class TableAdmission {
         return findFormer(state, table).map(former -> former.choiceFor(table)).orElse(ColumnChoice.ALL);
     }
 
-    /** Throws if a table's column selection is only inherited from a former table, and is ambiguous for its columns. */
+    /**
+     * Throws if a table has only inherited its column selection from a former table, and it is unclear which of the new
+     * columns that selection means.
+     */
     private static void requireCertain(FollowState state, SourceTable table, ColumnChoice choice) {
         FollowException objection = findFormer(state, table)
                 .filter(former -> former.choice().hidesSameAs(choice))
@@ -286,8 +289,8 @@ public final class TableAdmission {
     }
 
     /**
-     * Resolves a name in the command to a captured or dropped ledger table: the one whose PostgreSQL table has that
-     * name now, or else one that had it. Returns null if there is none.
+     * Resolves a table name in the command to a captured or dropped ledger table, or returns null. It prefers the
+     * ledger table whose PostgreSQL table has that name now, over one whose PostgreSQL table used to have it.
      */
     private static @Nullable TableName findKnown(FollowState state, TableName given, @Nullable SourceTable holder) {
         return Stream.concat(
@@ -309,8 +312,8 @@ public final class TableAdmission {
     }
 
     /**
-     * Returns the columns that options may name: those of a known table, plus the additional columns of the table that
-     * has taken its name and will inherit its selection.
+     * Returns the columns that options may name: those in {@code definition}, plus any additional columns of
+     * {@code holder}. That is the table that now has the name, and will inherit the column selection.
      */
     private static List<SourceColumn> columnsWithSuccessor(SourceDefinition definition, @Nullable SourceTable holder) {
         List<SourceColumn> columns = new ArrayList<>(definition.numberedColumns());
@@ -475,8 +478,8 @@ public final class TableAdmission {
             throw objection;
         }
         boolean continues = former.status() == TableState.Status.DROPPED;
-        // A table that takes a renamed table's name is usually a copy of it. Its initial load goes to another ledger
-        // table, and would bring erased rows back.
+        // A table that takes over the name of a renamed table is usually a copy of that table. Its initial load goes to
+        // another ledger table, and would bring erased rows back.
         RowKey erased = continues ? null : writer.findErased(predecessor);
         if (erased != null) {
             blockedByErasures.add(table.oid());
@@ -518,8 +521,8 @@ public final class TableAdmission {
         }
         new LedgerTables(server, source.name())
                 .prepare(events, own, provedAmong(selection, state, events.keySet(), candidates.keySet()));
-        // Without candidates, continue only for a schema that has no table yet: the publication must be created before
-        // the slot.
+        // With no table to add, continue only if a schema is captured but no table is. The empty publication must then
+        // be created, because it must be older than the slot.
         if (candidates.isEmpty()
                 && (state.schemas().isEmpty() || !state.followed().isEmpty())) {
             return state;
@@ -536,8 +539,8 @@ public final class TableAdmission {
             // Store the definition for which the columns were selected, not the one just read. The next catalog read
             // detects any difference.
             SourceTable table = candidate.table();
-            // If the table was only just published, the stream has none of its earlier rows, so its current columns are
-            // a valid baseline.
+            // If the table was only just published, the stream has none of its earlier changes. Its current column
+            // numbers are then a valid baseline for all changes in the stream.
             TableState first = TableState.admitted(
                     table,
                     candidate.events(),
@@ -561,8 +564,9 @@ public final class TableAdmission {
     }
 
     /**
-     * Returns the tables that must be proved tables: all if the command has {@code --proved}, but only the added ones
-     * if that option is merely stored. An administrator can therefore turn off proofs for a table.
+     * Returns the tables that must be proved tables. If the command has {@code --proved}, these are all tables. If only
+     * an earlier command had it, they are just the tables being added, so that an administrator can turn off proofs for
+     * a table.
      */
     static Set<TableName> provedAmong(
             Selection selection, FollowState state, Set<TableName> all, Set<TableName> added) {
@@ -604,9 +608,10 @@ public final class TableAdmission {
     }
 
     /**
-     * Recommends {@code REPLICA IDENTITY FULL} once, to avoid attribution marks. It skips outboxes, which get no marks,
-     * and tables keyed by a replica identity index, which that setting would replace. From PostgreSQL 18 on, it also
-     * skips tables with a virtual column, whose updates it would break.
+     * Recommends {@code REPLICA IDENTITY FULL} once, because it avoids attribution marks. It is not recommended for
+     * outboxes, which get no marks, or for tables whose key is a replica identity index, which the setting would
+     * replace. From PostgreSQL 18 on, the setting would also break updates of a table with a virtual column, so those
+     * tables are skipped too.
      */
     private void recommendFullIdentity(Collection<Candidate> candidates) {
         List<SourceTable> tables = candidates.stream()

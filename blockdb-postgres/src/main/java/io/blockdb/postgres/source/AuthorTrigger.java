@@ -16,9 +16,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Installs, checks and removes the author trigger: a statement trigger that emits a logical decoding message with its
- * table, the login and the setting {@code blockdb.user}. The trigger and the schema of its function are named like the
- * connector's replication slot.
+ * Installs, checks and removes the author trigger. This statement trigger emits a logical decoding message with its
+ * table, the login and the setting {@code blockdb.user}. The trigger, and the schema of its function, have the same
+ * name as the connector's replication slot.
  *
  * <p>A statement fires only the triggers of the table that it names, so each partition and each parent of a captured
  * table gets the trigger too.
@@ -187,8 +187,8 @@ public record AuthorTrigger(Source source) {
         if (due.isEmpty() || (faults.function() != null && !due.contains(faults.function()))) {
             return problems(faults, Map.of());
         }
-        // Shuffle the tables, so that ones that stay locked do not use up the allowed failures every time. A fault of
-        // the function stays first.
+        // Shuffle the tables, so that the same locked tables do not use up the allowed failures every time. A fault of
+        // the trigger function stays first.
         Collections.shuffle(due.subList(1, due.size()));
         Map<Fault, String> failures = new HashMap<>();
         for (Fault fault : due) {
@@ -231,8 +231,8 @@ public record AuthorTrigger(Source source) {
                     Cure.ADMIN,
                     List.of(grant)));
         }
-        // Do not attach another user's function to a table: its owner could rewrite it, and so run any code as the
-        // table's users.
+        // Do not attach a function to a table that the function's owner does not own. That owner could rewrite the
+        // function, and so run any code as the table's users.
         if (foreign) {
             List<String> statements = new ArrayList<>(List.of("ALTER SCHEMA " + name() + " OWNER TO CURRENT_USER;"));
             if (!id.equals("0")) {

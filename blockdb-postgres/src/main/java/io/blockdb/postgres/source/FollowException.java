@@ -69,8 +69,8 @@ public final class FollowException extends RuntimeException {
     }
 
     /**
-     * Returns an exception for a former primary: the ledger has already recorded changes from its successor. A URL with
-     * both hosts leads to it while the successor is down.
+     * Returns an exception for a server that is a former primary: the ledger already has changes from the new primary.
+     * A URL that lists both hosts leads to the former primary while the new one is down.
      */
     static FollowException formerPrimary(String problem) {
         return new FollowException(

@@ -42,8 +42,8 @@ public record Publication(Source source) {
     }
 
     /**
-     * Throws if the publication was dropped, even if it was created again, because a slot cannot decode the WAL of a
-     * time without its publication.
+     * Throws if the publication was dropped, even if it was created again. A slot cannot decode WAL that was written
+     * while its publication did not exist.
      */
     public void requireSame(Version known) throws SQLException {
         if (oid() != known.oid()) {

@@ -163,16 +163,17 @@ public final class Source implements AutoCloseable {
     }
 
     /**
-     * Applies the session settings, and takes a shared advisory lock that only labels the session as this command's,
-     * for {@link #endLostSessions}.
+     * Applies the session settings, and takes a shared advisory lock. The lock excludes nobody: it lets
+     * {@link #endLostSessions} find the sessions that this command has opened.
      */
     private void prepare(SqlSession session) throws SQLException {
         session.execute(SETTINGS + "; SELECT pg_advisory_lock_shared(" + url.owner() + ")");
     }
 
     /**
-     * Terminates this command's other sessions. Behind a proxy, PostgreSQL may never learn that a silent connection was
-     * abandoned, and its session would keep the connector's lock, the slot or a snapshot.
+     * Terminates the other sessions that this command has opened. Behind a proxy, PostgreSQL may never learn that a
+     * silent connection was abandoned. That connection's session would keep the connector's lock, the slot or a
+     * snapshot.
      */
     private void endLostSessions() throws SQLException {
         sql.run("""
@@ -205,9 +206,9 @@ public final class Source implements AutoCloseable {
     }
 
     /**
-     * Takes the advisory lock that admits only one connector with this name, until the connection ends. Returns false
-     * if another connector holds it. Must be called before further connections are opened, because it terminates this
-     * command's other sessions.
+     * Takes the advisory lock that admits only one connector with this name, and holds it until the connection ends.
+     * Returns false if another connector holds the lock. This method also terminates the command's other sessions, so
+     * it must be called before further connections are opened.
      */
     public boolean tryLock() throws SQLException {
         endLostSessions();
@@ -316,8 +317,9 @@ public final class Source implements AutoCloseable {
     }
 
     /**
-     * Returns a slot's {@code confirmed_flush_lsn}, at which streaming would start. Throws if the slot is missing,
-     * invalidated, or ahead of {@code lsn}, because PostgreSQL would silently skip the changes in between.
+     * Returns a slot's {@code confirmed_flush_lsn}, at which streaming would start. Throws if the slot is missing or
+     * invalidated. Also throws if the slot is ahead of {@code lsn}, because PostgreSQL would silently skip the changes
+     * in between.
      */
     public long requireSlot(String slotName, long lsn) throws SQLException {
         Slot slot = slot(slotName);

@@ -211,8 +211,8 @@ public record SourceCatalog(Source source) {
                 omitted.add(column.text("name"));
             }
         }
-        // Include in the digest whether the table is a partition of another published table. While it is, pgoutput
-        // sends none of its changes under its own OID.
+        // Include in the digest whether the table is a partition of another published table. As long as it is such a
+        // partition, pgoutput sends its changes under the parent's OID.
         List<String> files = new ArrayList<>(List.of(table.number("constraint", 0) + " " + table.has("within")));
         Set<Long> oids = new HashSet<>();
         boolean full = true;
@@ -293,7 +293,7 @@ public record SourceCatalog(Source source) {
             } catch (FollowException problem) {
                 problems.add(problem);
                 if (member.text("kind").equals("p")) {
-                    break; // Skip its partitions, which inherit their keys from it.
+                    break; // Skip the partitions, which inherit their keys from this table.
                 }
             }
         }
@@ -343,8 +343,8 @@ public record SourceCatalog(Source source) {
         }
         if (key.isEmpty() && member.has("unique")) {
             ResponseFields unique = member.object("unique");
-            // Prefer REPLICA IDENTITY USING INDEX, which leaves the application's schema unchanged, unless it would
-            // replace FULL.
+            // Suggest REPLICA IDENTITY USING INDEX, which leaves the application's schema unchanged. Do not suggest it
+            // for a table with REPLICA IDENTITY FULL, which it would replace.
             boolean usable = unique.isTrue("filled") && !partitioned && !identity.equals("f");
             throw FollowException.refusal(
                     name + " has no primary key, but a unique index on (" + unique.text("columns") + ")"

@@ -28,7 +28,7 @@ import java.util.function.Function;
 public record SourceDefinition(
         List<Column> columns, int lastNumber, List<String> key, String files, List<String> labels, String composites) {
 
-    /** The lowest OID of user-defined types. Unlike those of built-in types, their OIDs change in a restore. */
+    /** The lowest OID of user-defined types. Their OIDs can change in a restore, unlike the OIDs of built-in types. */
     public static final long FIRST_USER_TYPE = 16_384;
 
     /**
@@ -71,8 +71,8 @@ public record SourceDefinition(
     }
 
     /**
-     * Returns this definition with each column given the number that its name has in {@code other}, or 0 if that lacks
-     * the name.
+     * Returns this definition with the column numbers of {@code other}, matched by column name. A column that
+     * {@code other} lacks gets the number 0.
      */
     public SourceDefinition numberedAs(SourceDefinition other) {
         List<Column> renumbered = columns.stream()

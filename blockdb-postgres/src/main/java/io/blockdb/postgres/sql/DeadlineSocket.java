@@ -56,7 +56,7 @@ public final class DeadlineSocket extends Socket {
 
     /**
      * Whether the last probe found that the server is not executing the request. The response may still be in transit,
-     * so the socket waits one more slice before closing.
+     * so the socket waits another {@link #SLICE_MILLIS} before it closes.
      */
     private boolean serverIdle;
 
@@ -80,8 +80,8 @@ public final class DeadlineSocket extends Socket {
     }
 
     /**
-     * The socket factory for pgjdbc. The driver instantiates it by class name, and can pass only a string, so that
-     * string is an id under which the deadline is registered.
+     * The socket factory for pgjdbc. The driver instantiates the factory by class name, and can pass it only a string.
+     * The deadline is therefore registered under an id, and the id is passed.
      */
     public static final class Factory extends SocketFactory {
         private static final Map<String, Deadline> CONNECTING = new ConcurrentHashMap<>();

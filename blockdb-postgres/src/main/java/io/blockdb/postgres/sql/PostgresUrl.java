@@ -70,8 +70,8 @@ public final class PostgresUrl {
         }
         properties.putAll(
                 Map.of("ApplicationName", "blockdb " + command, "tcpKeepAlive", "true", "loginTimeout", "30"));
-        // Without this, the driver sends application_name with SET, which a connection pooler may pass on to its next
-        // client.
+        // Without this, the driver sets application_name with SET, and a connection pooler may pass the session with
+        // that name on to its next client.
         properties.setProperty("assumeMinServerVersion", "10");
         Map<String, String> given = new LinkedHashMap<>();
         for (String name : List.of("user", "password", "sslmode", "sslrootcert")) {
@@ -148,11 +148,12 @@ public final class PostgresUrl {
 
     /**
      * Returns this URL narrowed to the first host that is currently a primary. A URL with one host is returned
-     * unchecked. The driver would choose again for each connection, so a connector could check one server's history and
-     * then read another's WAL.
+     * unchecked. Given several hosts, the driver would choose again for each connection, so a connector could check one
+     * server's history and then read another's WAL.
      *
-     * @throws SQLException with a transient SQLSTATE if several primaries are on different timelines. The earlier one
-     *     may be a former primary, or the later one a promoted copy, and only an operator can tell which
+     * @throws SQLException with a transient SQLSTATE if several primaries are on different timelines. The earlier
+     *     timeline may be that of a former primary, or the later timeline that of a promoted copy, and only an operator
+     *     can tell
      */
     public PostgresUrl primary() throws SQLException {
         if (hosts.size() == 1) {

@@ -64,8 +64,8 @@ public final class SqlSession implements AutoCloseable {
     private final List<Long> locks = new ArrayList<>();
 
     /**
-     * The backend's process id, or an empty string if it must not be probed after a deadline. Volatile, because the
-     * driver's login thread reads it.
+     * The backend's process id, with which another connection checks whether an overdue statement is still running.
+     * Empty if that check is disabled. Volatile, because the driver's login thread reads it.
      */
     private volatile String backendPid = "";
 
@@ -90,7 +90,8 @@ public final class SqlSession implements AutoCloseable {
             if (!encoding.equals("UTF8")) {
                 throw new SQLException("expected a database with the encoding UTF8, found " + encoding);
             }
-            // Detect a pooler: it reports a synthetic process id at login, because it must route cancel requests.
+            // Detect a pooler by comparing process ids. At login a pooler reports a synthetic id, because it must route
+            // cancel requests.
             String backend = value("SELECT pg_catalog.pg_backend_pid()");
             boolean pooled = !backend.equals(String.valueOf(driver().getBackendPID()));
             if (pooled && url.isForReplication()) {
@@ -251,9 +252,9 @@ public final class SqlSession implements AutoCloseable {
             connection.commit();
             return;
         }
-        // Hold session-level locks between the two transactions, so that nobody else can take the locks. This is one
-        // request, which the server completes even if the client is killed. Deferred constraints must fail before a
-        // session-level lock is taken.
+        // Bridge the two transactions with session-level advisory locks, so that nobody else can take the locks in
+        // between. All this is one request, which the server completes even if the client is killed. Check deferred
+        // constraints first, because a failed COMMIT would leave the session-level locks behind.
         execute("SET CONSTRAINTS ALL IMMEDIATE; " + forEachLock("pg_advisory_lock")
                 + "COMMIT; BEGIN " + ISOLATION + "; "
                 + forEachLock("pg_advisory_xact_lock") + forEachLock("pg_advisory_unlock") + LOCAL_SETTINGS);

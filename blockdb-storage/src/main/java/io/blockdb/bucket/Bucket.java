@@ -31,9 +31,9 @@ public interface Bucket {
 
     /**
      * Returns a view that detects when the bucket's disk is unmounted. The mount point then looks like an empty bucket:
-     * reads find nothing, deletes succeed, and writes fill the wrong disk. The view therefore runs the guard before it
-     * stores a file, after each write, delete and listing, and when a read finds nothing. It fails if the guard does.
-     * An object store needs no guard, and returns itself.
+     * reads find nothing, deletes succeed, and writes fill the wrong disk. The view therefore runs the guard before
+     * storing a file, after each write, delete and listing, and when a read finds nothing. A call fails if the guard
+     * throws. An object store needs no guard, and returns itself.
      */
     default Bucket guardedBy(Guard guard) {
         return this;
@@ -149,8 +149,8 @@ public interface Bucket {
     /**
      * Deletes object versions in batches. A version that does not exist is ignored.
      *
-     * @return the versions that were not deleted, because of an object lock or a missing permission. S3 does not say
-     *     which
+     * @return the versions that were not deleted, because of an object lock or a missing permission. S3 does not
+     *     distinguish the two causes
      */
     List<Version> deleteVersions(List<Version> versions) throws IOException;
 
@@ -239,7 +239,9 @@ public interface Bucket {
                     true);
         }
 
-        /** Rethrows this exception, unless its cause is that the object is in an archive storage class. */
+        /**
+         * Rethrows this exception, unless the request was rejected because the object is in an archive storage class.
+         */
         public void rethrowUnlessArchived() throws RefusedException {
             if (!archived) {
                 throw this;

@@ -67,8 +67,8 @@ public final class Backup {
     private static final Logger LOG = LoggerFactory.getLogger(Backup.class);
 
     /**
-     * The least free space, in bytes, that must remain after copying a file that could be hard-linked instead. A larger
-     * database needs enough space to double in size.
+     * The least free space, in bytes, that must remain after copying a file that could be hard-linked instead. If the
+     * database is larger than this, as many bytes must remain as the database has.
      */
     private static final long HEADROOM_MIN = 1L << 30;
 
@@ -161,8 +161,8 @@ public final class Backup {
     }
 
     /**
-     * Returns the exception for a backup whose description file is corrupt. Such a backup is not updated, because it
-     * may have blocks that the database has lost.
+     * Returns the exception for a backup whose description file is corrupt. Such a backup is not updated, because the
+     * backup may have blocks that the database has lost.
      */
     static BackupRefusedException unknownContent(Path copy, CorruptionException corruption) {
         return new BackupRefusedException(
@@ -288,8 +288,8 @@ public final class Backup {
     }
 
     /**
-     * Throws if the backup was used as a database, and has blocks that the source lacks, because an update would
-     * overwrite them. Otherwise removes the sign that a writer has opened the backup.
+     * Throws if the backup was used as a database and has blocks that the source lacks, because an update would
+     * overwrite those blocks. Otherwise deletes the directory that shows that the backup was opened for writing.
      */
     private void rejectIfWritten(DataDirectory target, LedgerPoint described) throws IOException {
         CopyTail tail = new CopyTail(target, options);
@@ -305,8 +305,8 @@ public final class Backup {
     }
 
     /**
-     * Checks the earlier backup's checkpoint against the ledger. Called when no new checkpoint replaces it, so that a
-     * restore will depend on it.
+     * Checks the earlier backup's checkpoint against the ledger. Called when no new checkpoint is written, because a
+     * restore will then depend on the old one.
      */
     private void requireOldCheckpoint(DataDirectory target) throws IOException {
         Checkpoint old = readCheckpoint(fileSystem, target.root());
@@ -372,8 +372,8 @@ public final class Backup {
     }
 
     /**
-     * Chooses where the backup ends: at the end of the checkpoint if that was just signed and the index goes no
-     * further, and otherwise at the ledger's newest block.
+     * Chooses the backup's last block. That is the last block that the checkpoint covers, if the checkpoint was just
+     * signed and the index covers no later block. Otherwise it is the ledger's newest block.
      */
     private LedgerPoint chooseEnd(@Nullable Checkpoint checkpoint, IndexVersion version) throws IOException {
         LedgerPoint reached = version.reached();
@@ -410,8 +410,8 @@ public final class Backup {
                 bytes -> progress.done(bytesDone += bytes, bytesTotal));
         LedgerPoint start = from;
         for (LedgerPoint point = through; ; ) {
-            // Register the backup before copying, so that a concurrent erasure reports it as possibly containing the
-            // value.
+            // Register the backup before copying, so that a concurrent erasure lists this backup among those that may
+            // still contain the erased value.
             registerBackup(target, options.environment().clock().micros(), point);
             LedgerCopy.Result copy = ledgerCopy.run(start, point);
             if (copy.unexplained().isEmpty()) {
@@ -431,8 +431,8 @@ public final class Backup {
                         0,
                         "the values of sequences " + copy.unexplained() + " are missing, but no entry erases them");
             }
-            // Copy only the new blocks. Copying the old ones again would meet further erased values for as long as the
-            // writer keeps erasing.
+            // Copy only the new blocks. A repeated copy of the old blocks could find newly erased values each time, and
+            // so never end while the writer keeps erasing.
             start = point;
             point = head;
         }
@@ -449,8 +449,8 @@ public final class Backup {
     }
 
     /**
-     * Returns the ledger's newest block. If this process is the writer, the ledger is synced first. Otherwise it is
-     * refreshed, because the writing process may have appended blocks.
+     * Returns the position after the ledger's newest block. If this process is the writer, the ledger is synced first.
+     * Otherwise the ledger is refreshed, because the writing process may have appended blocks.
      */
     private LedgerPoint syncedHead() throws IOException {
         Ledger ledger = openLedger.ledger();
@@ -475,8 +475,8 @@ public final class Backup {
     }
 
     /**
-     * Copies the pinned SSTables, and writes a manifest for them. The SSTables that they replace are deleted later,
-     * when the backup is complete.
+     * Copies the pinned SSTables, and writes a manifest for them. The earlier backup's obsolete SSTables are deleted
+     * later, when this backup is complete.
      */
     private List<BackupFormat.File> copyIndex(DataDirectory target, PinnedIndex index) throws IOException {
         IndexVersion version = index.version();

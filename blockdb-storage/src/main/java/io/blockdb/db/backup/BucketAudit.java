@@ -55,21 +55,21 @@ public final class BucketAudit implements BucketScanner.Sink {
     private @Nullable Point target;
 
     /**
-     * The restore points among which {@link #lastProved} chooses. The map key lists, by shard, the end of a retired
-     * signing key with which the point's checkpoint must be consistent. Only the newest point is kept for each such
-     * list.
+     * The restore points among which {@link #lastProved} chooses. A checkpoint signed by a retired key must be
+     * consistent with that key's {@link KeyEnd}. The map key lists these key ends by shard, and only the newest point
+     * is kept for each such list.
      */
     private final Map<List<Optional<KeyEnd>>, Point> candidates = new HashMap<>();
 
     /**
-     * The checkpoints that {@link SignatureAudit} has accepted. A second pass inherits them, because it may stop before
-     * the blocks that justified them.
+     * The checkpoints that {@link SignatureAudit} has accepted. A second pass inherits them, because that pass may stop
+     * before the later blocks that were needed to accept them.
      */
     private final Set<Checkpoint> acceptedCheckpoints = new HashSet<>();
 
     /**
-     * Tests whether a restore point, given by its ledger ends, is not later than the restore target of
-     * {@link #lastProved}.
+     * Tests whether a restore point is early enough for {@link #lastProved} to choose it. The argument is where each
+     * ledger ends at that point.
      */
     private Predicate<List<End>> earlyEnough = ends -> true;
 
@@ -118,8 +118,8 @@ public final class BucketAudit implements BucketScanner.Sink {
     }
 
     /**
-     * Finds the newest restore point. The points are listed after the pack files, so the result covers all pack files
-     * in the catalog.
+     * Finds the newest restore point. The points are listed later than the pack files were, so the result is at least
+     * as new as every pack file in the catalog.
      */
     private void findNewest() throws IOException {
         long last = objects.lastPoint();
@@ -195,8 +195,8 @@ public final class BucketAudit implements BucketScanner.Sink {
 
     /**
      * Reads the whole backup, and returns the newest restore point that can be verified and satisfies
-     * {@code notTooLate}. A single ledger without trusted keys needs no stored restore point, so the result may then be
-     * a synthetic point at its last intact block.
+     * {@code notTooLate}. If the backup has only one ledger and no trusted keys are given, the result may instead be a
+     * synthetic point at the last intact block.
      */
     public Point lastProved(Predicate<List<End>> notTooLate) throws IOException {
         earlyEnough = notTooLate;
@@ -220,8 +220,8 @@ public final class BucketAudit implements BucketScanner.Sink {
     }
 
     /**
-     * Returns advice for the operator if the newest restore point is signed by a key that its ledger lists but that is
-     * not trusted, as after a key rotation. Otherwise returns an empty string. Call it after {@link #lastProved}.
+     * Returns advice for the operator if the newest restore point is signed by an untrusted key that the ledger
+     * records, as after a key rotation. Otherwise returns an empty string. Call this method after {@link #lastProved}.
      */
     public String rotation() {
         Point point = newest;
@@ -266,7 +266,8 @@ public final class BucketAudit implements BucketScanner.Sink {
     }
 
     /**
-     * Reads the backup from the step {@code firstStep} up to the newest restore point.
+     * Reads the backup from the step {@code firstStep} up to the newest restore point. A salvage continues to the last
+     * step.
      *
      * @param follow whether to continue to a newer restore point if a running server has meanwhile written a pack file
      *     or removed an erased value

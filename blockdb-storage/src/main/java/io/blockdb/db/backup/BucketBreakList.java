@@ -6,9 +6,9 @@ import java.time.Duration;
 import java.time.InstantSource;
 
 /**
- * Stores the database's recording gaps ("breaks") in a {@link BucketNote} of the continuous backup, because the
- * backed-up blocks lack the gaps that are still pending. The list only grows, so the newest list is valid for every
- * restore point.
+ * Stores the database's recording gaps ("breaks") in a {@link BucketNote} of the continuous backup, because a gap that
+ * has not been written to the ledger yet is in no backed-up block. The list only grows, so the newest list is valid for
+ * every restore point.
  *
  * <p>Not thread-safe.
  */

@@ -24,7 +24,8 @@ import javax.crypto.spec.SecretKeySpec;
  * docs/internals/formats.md specifies the format.
  *
  * <p>A missing or wrong key causes a {@link BackupRefusedException}. It must not cause a {@link CorruptionException},
- * because a writer replaces corrupt objects. Only a salvage opts into that, with {@link #skipUnopened}.
+ * because a writer replaces corrupt objects. Only a salvage treats a missing key as corruption, by calling
+ * {@link #skipUnopened}.
  *
  * <p>Thread-safe.
  */
@@ -37,9 +38,9 @@ final class BucketCipher {
     private static final int LENGTH_MIN = HEAD_LENGTH + TAG_LENGTH + Integer.BYTES;
 
     /**
-     * The number of plaintext bytes per authentication tag. It is small because the JVM uses the processor's AES
-     * instructions only after some thousand calls, and is 30 times slower until then. With one call per object, a
-     * restore would never reach that number.
+     * The number of plaintext bytes per authentication tag, and thus per cipher call. The segments are small because
+     * the JVM uses the processor's AES instructions only after some thousand calls, and is 30 times slower until then.
+     * With one call per object, a restore would never make that many calls.
      */
     private static final int SEGMENT_LENGTH = 4096;
 
@@ -97,8 +98,8 @@ final class BucketCipher {
         String id = keys.ids().get(0);
         byte[] salt = new byte[HEAD_LENGTH - SALT_AT];
         random.nextBytes(salt);
-        // The first byte, the object's kind, stays in plaintext. An older release then reports a newer format, instead
-        // of corruption that it would repair.
+        // The first byte, the object's kind, stays in plaintext. An older release then reports a newer format.
+        // Otherwise that release would take the object for corrupt, and overwrite it.
         ByteBuffer out = ByteBuffer.allocate(plain.length + LENGTH_MIN + plain.length / SEGMENT_LENGTH * TAG_LENGTH)
                 .put(plain.length == 0 ? 0 : plain[0]);
         byte[] object = out.put((byte) VERSION)

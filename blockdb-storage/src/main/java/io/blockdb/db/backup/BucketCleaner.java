@@ -32,14 +32,14 @@ final class BucketCleaner {
     private static final Duration PAUSE = Duration.ofHours(1);
 
     /**
-     * Extends the pause between two passes for each listing page of the last pass. A backup written by an older release
-     * can have millions of locked objects, and is thus listed less often.
+     * The time added to the pause between two garbage-collection passes, for each page that the last pass listed. A
+     * backup written by an older release can have millions of locked objects, and is thus listed less often.
      */
     private static final Duration PAUSE_PER_PAGE = Duration.ofSeconds(30);
 
     /**
-     * How often pack files that were merged into larger ones are deleted. Their locks expire one by one, and deleting
-     * them together avoids reading the merged pack file for each.
+     * How often pack files that were merged into larger ones are deleted. Their locks expire one by one, and each
+     * deletion first reads the merged pack file, so deleting them together saves reads.
      */
     private static final Duration PACKS_PAUSE = Duration.ofDays(1);
 
@@ -57,8 +57,8 @@ final class BucketCleaner {
     private final Countdown untilPackDeletion;
 
     /**
-     * The time until deletes that the bucket has rejected, because of a longer lock, are retried. Each attempt would
-     * read the objects' pack files again.
+     * The time until the deletes that the bucket has rejected are retried. Such objects have a longer lock than
+     * expected. Retries are rare, because each one first reads the pack files that replace the objects.
      */
     private final Countdown untilRetry;
 
@@ -121,9 +121,8 @@ final class BucketCleaner {
     }
 
     /**
-     * Deletes outdated generations of the values objects of recent steps. Such an object appears if a request of a
-     * crashed or timed-out writer arrives after an erasure has replaced the object, and it contains the erased value
-     * again.
+     * Deletes outdated generations of the objects with the erasable values of recent steps. The upload of a crashed or
+     * timed-out writer can arrive after an erasure has replaced the object, and so bring the erased value back.
      */
     void deleteLateValues(Point newest) throws IOException {
         Point earlier = objects.intactPointBelow(Math.max(0, newest.number() - RECENT_POINTS));
@@ -219,7 +218,7 @@ final class BucketCleaner {
 
     /**
      * Deletes one page of the restore points before {@code old}, and returns whether there were any. The last point
-     * before that boundary is kept, because it may be the backup's newest.
+     * before {@code old} is kept, because that point may be the backup's newest.
      */
     private boolean deletePoints(Boundary old) throws IOException {
         String kept = BucketObjects.pointName(Math.max(0, old.points() - 1));
@@ -239,8 +238,8 @@ final class BucketCleaner {
     }
 
     /**
-     * Deletes the unlocked versions in a page of steps or restore points, if their pack files pass the check. Returns
-     * the name after which the listing continues.
+     * Deletes the unlocked versions in a page of steps or restore points, if the pack files that replace them match the
+     * ledgers. Returns the name after which the listing continues.
      */
     private String delete(
             List<Version> page,

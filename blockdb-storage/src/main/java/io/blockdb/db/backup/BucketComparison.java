@@ -40,9 +40,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BucketComparison {
     /**
-     * How many bytes of differing blocks are read on each side, because a starting server waits for the result. Reading
-     * continues beyond this limit only while it could change the decision, for example by finding an erasure, legal
-     * hold or revocation that the database lacks.
+     * The limit on the bytes of differing blocks that are read on each side. It exists because a starting server waits
+     * for the result. Reading exceeds the limit only while further blocks could change the server's decision, for
+     * example with an erasure, legal hold or revocation that the database lacks.
      */
     private static final long COUNTED_BYTES = 256L << 20;
 
@@ -67,8 +67,8 @@ public final class BucketComparison {
         Iterator<byte[]> frames = Collections.emptyIterator();
 
         /**
-         * The sequences of the shared entries that the ledger has erased since the divergence. Computed when the
-         * backup's first erasure is met, and null until then.
+         * The sequences of the entries from before the divergence whose values the ledger has erased after the
+         * divergence. Null until the comparison meets the backup's first erasure entry.
          */
         private @Nullable SequenceSet erased;
 
@@ -196,8 +196,8 @@ public final class BucketComparison {
     }
 
     /**
-     * Returns whether reading more of the backup could only increase its write count, and change nothing else that
-     * matters in the result.
+     * Returns whether the rest of the backup can be left unread, because it could change only the result's count of
+     * writes.
      */
     private boolean isDecided(Point newest) {
         boolean onlyBehind = true;

@@ -22,13 +22,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes erased values from the continuous backup, by rewriting one values object at a time: first those of pack
- * files, then those of steps. An unreadable values object is deleted, because it may contain the value, and a repair
- * then uploads its other values again. A pack file in an archive storage class is postponed until it is readable,
- * without delaying the other objects.
+ * Removes erased values from the continuous backup. It rewrites the objects with erasable values one at a time: first
+ * those of pack files, then those of steps. An unreadable object is deleted, because it may contain an erased value; a
+ * repair then uploads the object's other values again. A pack file in an archive storage class is postponed until it is
+ * readable, without delaying the other objects.
  *
  * <p>Confined to the maintenance thread. That thread also writes the pack files, so a pack file built before an erasure
- * is never uploaded after it.
+ * is never uploaded after the erasure.
  */
 final class BucketEraser {
     /**
@@ -113,7 +113,8 @@ final class BucketEraser {
                 return true;
             }
         }
-        // Keep the batch open until the repair is done, because until then a value may be in more than one step.
+        // Do not finish the erasure batch until the backup is repaired, because until then a value may be in more than
+        // one step.
         if (writer.damage() != null) {
             return false;
         }
@@ -169,8 +170,8 @@ final class BucketEraser {
     }
 
     /**
-     * Removes erased values from the step's values object that covers the lowest sequence in {@code erased}, and then
-     * removes all sequences that this object covers from the set.
+     * Finds the step that contains the lowest sequence in {@code erased}, and removes the erased values from that
+     * step's values object. Then removes all sequences that the object covers from {@code erased}.
      */
     private void eraseInStep(int shard, SequenceSet erased) throws IOException {
         long first = erased.next(0);
@@ -203,8 +204,8 @@ final class BucketEraser {
     }
 
     /**
-     * Handles the erased sequences below {@code end}, which no step's values object covers. Reports corruption unless
-     * pack files cover them.
+     * Reports corruption unless pack files cover all erased sequences below {@code end}. The caller has found that no
+     * step's values object covers them.
      */
     private void requirePacked(int shard, SequenceSet erased, long end) throws IOException {
         Boundary packed = packs.end();

@@ -117,8 +117,8 @@ public final class BucketFiles {
     }
 
     /**
-     * Returns the timestamps in one object, by name. Corruption is ignored in an object that a non-empty inventory
-     * omits, because such an object is either new or already replaced.
+     * Returns the timestamps in one object, by name. If the inventory is not empty and omits the object, corruption is
+     * ignored, because such an object is either new or already replaced.
      */
     private Map<String, byte[]> stampsIn(String name, Inventory inventory, Set<String> found) throws IOException {
         boolean bundle = name.startsWith(BucketStamps.BUNDLES);

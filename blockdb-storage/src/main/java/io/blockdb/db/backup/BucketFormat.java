@@ -155,8 +155,8 @@ public final class BucketFormat {
     }
 
     /**
-     * A restore point: a consistent cross-shard snapshot whose steps contain an erasure entry for each value that they
-     * lack.
+     * A restore point: a consistent cross-shard snapshot, stored in the backup's first steps. If those steps lack a
+     * value, they also contain the entry that erases it.
      *
      * @param steps the number of steps that the point covers
      * @param erasedSteps the number of leading steps whose erasures have been carried out in the backup

@@ -58,8 +58,8 @@ public final class BucketLedgerVerifier {
     }
 
     /**
-     * Sets the checkpoint that {@link #prove} will check. Call it before adding any block after those that the
-     * checkpoint covers.
+     * Sets the checkpoint that {@link #prove} will check. Call this method before adding a block that the checkpoint
+     * does not cover.
      */
     void expect(@Nullable Checkpoint newest) {
         checkpoint = newest;
@@ -133,8 +133,8 @@ public final class BucketLedgerVerifier {
     }
 
     /**
-     * Returns whether the signatures of a restore point that {@link #isAt} has confirmed may be acceptable. For a
-     * retired key, {@link #accepts} decides after the later blocks have been added.
+     * Returns whether the signatures of a restore point may be acceptable. The point must have passed {@link #isAt}. If
+     * a retired key has signed, {@link #accepts} makes the final decision after the later blocks have been added.
      */
     boolean mayAccept(BucketFormat.Shard point) {
         Checkpoint signed = point.checkpoint();
@@ -146,8 +146,8 @@ public final class BucketLedgerVerifier {
     }
 
     /**
-     * Returns the end of the retired signing key with which a restore point's checkpoint must be consistent, or empty
-     * if no such end applies.
+     * Returns the last tree for which the retired key that signed a restore point's checkpoint is valid. The checkpoint
+     * must be a prefix of that tree. Returns empty if no such limit applies.
      */
     Optional<KeyEnd> endFor(BucketFormat.Shard point) {
         Checkpoint signed = point.checkpoint();

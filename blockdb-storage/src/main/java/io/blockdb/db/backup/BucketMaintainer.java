@@ -28,8 +28,8 @@ public final class BucketMaintainer extends BucketMaintenance {
     private static final Logger LOG = LoggerFactory.getLogger(BucketMaintainer.class);
 
     /**
-     * How often the data directory is checked for new files to upload. A server keeps only one timestamp an hour. Also
-     * how often the other members' releases are checked.
+     * How often the data directory is checked for new files to upload, such as the hourly RFC 3161 timestamp. Also how
+     * often the server checks whether another member runs a release that cannot read pack files.
      */
     private static final Duration FILES_INTERVAL = Duration.ofMinutes(1);
 
@@ -40,8 +40,7 @@ public final class BucketMaintainer extends BucketMaintenance {
     private static final Duration SELF_TEST_RETRY = Duration.ofHours(1);
 
     /**
-     * How long after a crash or a failed write the bucket is searched for objects created by requests that arrived
-     * late.
+     * How long after a crash or a failed write the bucket is searched for objects created by uploads that arrived late.
      */
     private static final Duration LATE_WRITE_WINDOW = Duration.ofMinutes(10);
 
@@ -66,7 +65,10 @@ public final class BucketMaintainer extends BucketMaintenance {
     private volatile @Nullable String missingPermission;
     private volatile @Nullable String olderMember;
 
-    /** Maps a note's prefix to the file content that the bucket is known to have under it. */
+    /**
+     * Maps the prefix of a {@link BucketNote} to the content of the data directory's file that the note is known to
+     * hold.
+     */
     private final Map<String, String> copiedFiles = new ConcurrentHashMap<>();
 
     private long writerRestarts;

@@ -64,8 +64,8 @@ record BucketNote(
     }
 
     /**
-     * Writes the note's next version, unless this version is intact and already has the text. Returns the resulting
-     * version.
+     * Writes the note's next version, unless the current version is intact and already has the text. Returns the
+     * resulting version.
      */
     BucketNote update(BucketObjects objects, String newText) throws IOException {
         if (damaged == null && text.equals(newText)) {

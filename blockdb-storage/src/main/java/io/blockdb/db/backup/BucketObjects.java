@@ -76,8 +76,8 @@ public final class BucketObjects {
     private final AtomicLong bytesRead = new AtomicLong();
 
     /**
-     * Retries the requests of a restore or a verification. Null for a writer, whose background task does the retrying,
-     * and which rewrites a hidden object instead of reading its older versions.
+     * Retries the requests of a restore or a verification. Null for a writer, whose background task does the retrying.
+     * Null also disables the fallback to an object's older versions, because a writer uploads the object again instead.
      */
     private final @Nullable RequestRetry retry;
 
@@ -167,7 +167,10 @@ public final class BucketObjects {
         return bytesRead.get();
     }
 
-    /** Throws if an object was intact only in a hidden version, which a lifecycle rule of the bucket may delete. */
+    /**
+     * Throws if an object was intact only in an older version, because a lifecycle rule of the bucket may delete such
+     * versions.
+     */
     void requireNoneHidden() throws CorruptionException {
         CorruptionException found = hiddenVersionError;
         if (found != null) {
@@ -330,7 +333,10 @@ public final class BucketObjects {
         return names;
     }
 
-    /** Lists the first {@code limit} names after {@code after} that have a current or hidden version with content. */
+    /**
+     * Lists the first {@code limit} object names after {@code after}, including those of objects that a delete marker
+     * hides.
+     */
     List<String> storedNames(String prefix, String after, int limit) throws IOException {
         SortedSet<String> names = new TreeSet<>(currentNames(prefix, after, limit));
         readableVersions(prefix, after, limit).forEach(version -> names.add(version.name()));
@@ -338,8 +344,8 @@ public final class BucketObjects {
     }
 
     /**
-     * Lists the first {@code limit} names after {@code after} that {@link #load} can find: the current objects and,
-     * except for a writer, the hidden ones.
+     * Lists the first {@code limit} object names after {@code after} that {@link #load} can find. Objects that a delete
+     * marker hides are included, except for a writer.
      */
     List<String> names(String prefix, String after, int limit) throws IOException {
         return retry == null ? currentNames(prefix, after, limit) : storedNames(prefix, after, limit);
@@ -357,8 +363,8 @@ public final class BucketObjects {
     }
 
     /**
-     * Reads, decrypts and parses an object. Except for a writer, falls back on hidden versions if the current one is
-     * missing or corrupt.
+     * Reads, decrypts and parses an object. If the current version is missing or corrupt, a restore or a verification
+     * falls back on older versions. A writer does not.
      *
      * @throws CorruptionException if the object is missing, corrupt, or longer than {@code limit} bytes
      */
@@ -472,8 +478,8 @@ public final class BucketObjects {
     }
 
     /**
-     * Loads an object. If it is missing or corrupt, loads the highest generation of the same stem instead, because a
-     * writer may have replaced the object.
+     * Loads an object. If the object is missing or corrupt, loads its highest generation instead, because a writer may
+     * have replaced the object.
      */
     <T> T loadOrNewer(String known, Loader<T> loader) throws IOException {
         String name = known;
@@ -535,8 +541,8 @@ public final class BucketObjects {
     }
 
     /**
-     * Returns the number of the newest restore point, or -1 if there is none. Hidden points count, because a restore
-     * would read them.
+     * Returns the number of the newest restore point, or -1 if there is none. A point that a delete marker hides
+     * counts, because a restore would read it.
      */
     long lastPoint() throws IOException {
         List<String> first = storedNames(POINTS, "", 1);
@@ -669,7 +675,11 @@ public final class BucketObjects {
         }
     }
 
-    /** Returns the name of a stem's highest generation, even if that is hidden, or null if there is none. */
+    /**
+     * Returns the name of an object's highest generation, even if a delete marker hides it, or null if there is none.
+     *
+     * @param stem the object's name without the generation
+     */
     @Nullable
     String newestName(String stem) throws IOException {
         List<Version> all = readableVersions(stem, "", PAGE);
@@ -682,8 +692,8 @@ public final class BucketObjects {
     }
 
     /**
-     * Writes an object with erasable values, and then deletes all but the highest generation of its stem. A stalled
-     * writer whose upload arrives after an erasure thus deletes its own outdated object.
+     * Writes an object with erasable values, and then deletes all but the object's highest generation. A stalled writer
+     * whose upload arrives after an erasure thus deletes its own outdated upload.
      */
     void putValues(String name, byte[] object) throws IOException {
         put(name, object, null);
@@ -696,7 +706,11 @@ public final class BucketObjects {
         deleteOlder(stem(name));
     }
 
-    /** Deletes every version with the given stem, except the current version of the highest generation. */
+    /**
+     * Deletes every version of every generation of an object, except the current version of the highest generation.
+     *
+     * @param stem the object's name without the generation
+     */
     void deleteOlder(String stem) throws IOException {
         List<Version> all = versions(stem);
         String newest = all.stream()

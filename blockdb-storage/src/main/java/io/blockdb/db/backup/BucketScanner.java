@@ -44,7 +44,10 @@ final class BucketScanner implements AutoCloseable {
     private long position;
     private long nextPoint;
 
-    /** The restore point that was read last, kept because its steps may not have been read yet. */
+    /**
+     * The restore point that was fetched last. It is cached because it is delivered only after all steps that it covers
+     * have been read.
+     */
     private @Nullable Point lastReadPoint;
 
     /** The values that {@link #borrowValues} has loaded last, cached for the following steps. */

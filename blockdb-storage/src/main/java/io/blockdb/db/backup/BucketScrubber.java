@@ -31,8 +31,8 @@ final class BucketScrubber {
     private static final Duration PAUSE = Duration.ofMinutes(10);
 
     /**
-     * The pause after a pass over the unpacked steps, per step read. A backup without pack files is thus read less
-     * often as it grows.
+     * The pause after a pass over the steps that are in no pack file, per step read. A backup without pack files is
+     * thus read less often as it grows.
      */
     private static final Duration PAUSE_PER_STEP = Duration.ofMillis(500);
 
@@ -55,8 +55,8 @@ final class BucketScrubber {
     private @Nullable Instant lastRound;
 
     /**
-     * The pack files listed in the previous round. Any other one is checked at once, because a former leader may upload
-     * a pack file late, with values that have been erased since.
+     * The pack files listed in the previous scrubbing round. A pack file that is not among them is checked at once,
+     * because a former leader may have uploaded it late, with values that have been erased since.
      */
     private Set<PackRange> previousPacks = Set.of();
 
@@ -169,8 +169,8 @@ final class BucketScrubber {
     }
 
     /**
-     * Checks the restore point after {@code at}, and the next step unless that point is already reached. Returns the
-     * boundary after what is now checked.
+     * Checks the first restore point after {@code at}, and also the next step if that point covers it. Returns the
+     * boundary up to which the backup is now checked.
      */
     private Boundary readNext(Boundary at) throws IOException {
         Point point = objects.point(at.points(), LENGTH_MAX);

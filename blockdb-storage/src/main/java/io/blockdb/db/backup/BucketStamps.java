@@ -36,8 +36,8 @@ final class BucketStamps {
     private static final int BUNDLE_BYTES = 4 << 20;
 
     /**
-     * The timestamp count that the inventory records for a lost bundle. It is so large that new timestamps never make
-     * up for the loss.
+     * The timestamp count that the inventory records for a lost bundle. A loss is forgotten once the bucket has as many
+     * timestamps as the inventory counts, and this number is so large that new timestamps never reach it.
      */
     private static final long LOST = 9_999_999_999L;
 
@@ -52,10 +52,10 @@ final class BucketStamps {
     /** The names of the timestamps in the bucket that are in no bundle. */
     private final SortedSet<String> loose = new TreeSet<>();
 
-    /** The checksums of the loose timestamps that were found intact, by name. */
+    /** The checksums of the unbundled timestamps that were found intact, by name. */
     private final SortedMap<String, Long> intact = new TreeMap<>();
 
-    /** The loose timestamps that are corrupt in the bucket, but intact in the data directory. */
+    /** The names of the unbundled timestamps that are corrupt in the bucket, but intact in the data directory. */
     private final Set<String> replaceable = new HashSet<>();
 
     private BucketNote inventoryNote = new BucketNote(BucketNote.INVENTORY, -1, "", null);
@@ -139,8 +139,8 @@ final class BucketStamps {
     }
 
     /**
-     * Returns whether a timestamp in the data directory may replace the bucket's. Being well-formed suffices, because
-     * the listed checksum may be that of another member's timestamp.
+     * Returns whether a timestamp in the data directory may replace the one in the bucket. It need only be well-formed,
+     * because the inventory's checksum may belong to another member's timestamp with the same name.
      */
     private static boolean isSound(String name, byte[] own, Inventory inventory) {
         return inventory.accepts(name, own) || Inventory.isWellFormed(name, own);
@@ -162,8 +162,8 @@ final class BucketStamps {
     }
 
     /**
-     * Updates the inventory. A lost timestamp stays listed, so that verification reports it. So does a lost bundle,
-     * unless as many timestamps have been uploaded again.
+     * Updates the inventory. A lost timestamp stays listed, so that verification reports the loss. A lost bundle also
+     * stays listed, unless as many timestamps as it held have been uploaded again.
      */
     private void writeInventory(Inventory before, Bucket directory) throws IOException {
         Inventory now = new Inventory(new TreeMap<>(intact));

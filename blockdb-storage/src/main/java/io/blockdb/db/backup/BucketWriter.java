@@ -53,7 +53,10 @@ public final class BucketWriter {
 
     private static final int SNAPSHOT_ATTEMPTS_MAX = 10;
 
-    /** How often the writer lists the restore points, so that even an idle writer notices if another has added one. */
+    /**
+     * How often the writer lists the restore points, so that even an idle writer notices if another writer has added a
+     * point.
+     */
     private static final Duration LISTING_INTERVAL = Duration.ofMinutes(1);
 
     /** The bucket without the check that the backup still exists. Used only where there may be no backup yet. */
@@ -100,7 +103,10 @@ public final class BucketWriter {
 
     private List<BucketErasures> erasures = List.of();
     private @Nullable ErasureBatch batch;
-    /** The number of erasures in a finished batch that archived pack files have kept from completing. */
+    /**
+     * The number of erasures that an earlier batch could not complete, because pack files were in an archive storage
+     * class.
+     */
     private long postponedErasures;
 
     /**
@@ -178,7 +184,7 @@ public final class BucketWriter {
 
     /**
      * Does the periodic checks that are due: renews the lease, and looks for a newer restore point of another writer.
-     * If the end of the backup is uncertain, reads it again and acquires the lease.
+     * If this writer is unsure where the backup ends, it also reads the bucket again and acquires the lease.
      */
     public synchronized void watch() throws IOException {
         if (endKnown && lease.isDue()) {
@@ -231,7 +237,7 @@ public final class BucketWriter {
                 if (step.hasErasable(shard)) {
                     String stem =
                             BucketObjects.valuesStem(shard, step.end(shard).entries());
-                    // During a repair, the values of a lost step may already have this name, so use the next
+                    // During a repair, the values object of a lost step may already have this name, so use the next
                     // generation.
                     String taken = damage.get() == null ? null : objects.newestName(stem);
                     objects.putValues(
@@ -342,8 +348,8 @@ public final class BucketWriter {
     // ---- Erasures
 
     /**
-     * Returns the erasures to carry out, or null if there are none or the end of the backup is uncertain. Returns the
-     * same batch until it is finished, or this writer adopts another writer's restore point.
+     * Returns the erasures to carry out, or null if there are none or this writer is unsure where the backup ends.
+     * Returns the same batch until that batch is finished, or this writer adopts another writer's restore point.
      *
      * @param retry whether to begin a batch even if only postponed erasures remain
      */
@@ -420,17 +426,17 @@ public final class BucketWriter {
     }
 
     /**
-     * Returns how often this writer has read the end of the backup anew. A change means that another writer, or a
-     * failed request, may have modified the bucket.
+     * Returns how many times this writer has recovered its state from the bucket. A change means that another writer,
+     * or a failed request, may have modified the bucket.
      */
     long restarts() {
         return restarts.get();
     }
 
     /**
-     * Writes a restore point for the current ledgers. Call it between building a pack file and uploading it. The newest
-     * point then has an erasure entry for every value that the pack file lacks, and a format version that releases
-     * without pack files reject.
+     * Writes a restore point for the current ledgers. Call this method after building a pack file and before uploading
+     * it. The newest point then covers an erasure entry for every value that the pack file lacks. The point also has
+     * the format version for pack files, so releases that cannot read pack files reject the backup.
      */
     synchronized void preparePack() throws IOException {
         version = BucketFormat.PACKED;
@@ -616,7 +622,7 @@ public final class BucketWriter {
         countErasures();
     }
 
-    /** Reads and adopts the steps after those known to this writer, which no restore point covers yet. */
+    /** Reads and adopts the steps that this writer does not know yet. No restore point covers them. */
     private void readSteps() throws IOException {
         for (long next; (next = objects.nextStep(nextStepNumber)) != Long.MAX_VALUE; ) {
             long number = next;
@@ -648,8 +654,8 @@ public final class BucketWriter {
                 all.add(objects.values(step, shard, LENGTH_MAX));
             } catch (CorruptionException missingOrDamaged) {
                 String stem = BucketObjects.valuesStem(shard, after.get(shard).entries());
-                // Choose the name before reading the ledger. If another writer erases a value meanwhile, it uses this
-                // generation or a higher one, so this outdated object cannot win.
+                // Choose the name before reading the ledger. If another writer erases a value meanwhile, that writer
+                // uses this generation or a higher one, so this outdated upload cannot supersede the erasure.
                 String name = BucketObjects.nextName(stem, objects.newestName(stem));
                 Values own = ledgers.read(ends, SourceLedgers.sizes(after), Integer.MAX_VALUE)
                         .values()

@@ -15,12 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the blocks in a snapshot backup after the end that its description file records. They have one of two causes.
- * Either an update of the backup was interrupted, and the original database has them too. Or the backup was used as a
- * database, and they exist nowhere else.
+ * Finds surplus blocks in a snapshot backup: those after the end that the backup's description file records. They have
+ * one of two causes. Either an update of the backup was interrupted, and the original database has the blocks too. Or
+ * the backup was used as a database, and the blocks exist nowhere else.
  *
- * <p>The directory {@code tree/} distinguishes the two cases. Every release creates it durably when it opens a database
- * for writing, and the backup of a single ledger never does.
+ * <p>The directory {@code tree/} distinguishes the two cases. Every release creates that directory durably when opening
+ * a database for writing, and writing the backup of a single ledger never creates it.
  *
  * <p>Not thread-safe. The caller must hold the backup directory's lock.
  */
@@ -46,8 +46,8 @@ public final class CopyTail {
     }
 
     /**
-     * Returns the end of the backup's ledger: the later of the end recorded at a clean close, which also lies beyond
-     * any corruption, and the end found by a scan, which also works after a crash.
+     * Returns the end of the backup's ledger. This is the later of the end recorded at the last clean close, and the
+     * end found by a scan. A scan stops at corruption, and the recorded end is outdated after a crash.
      */
     public LedgerPoint end() throws IOException {
         LedgerPoint end = Ledger.GENESIS;

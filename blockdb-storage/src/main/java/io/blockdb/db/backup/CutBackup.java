@@ -39,7 +39,7 @@ public final class CutBackup {
 
     /**
      * How many cross-shard snapshots are tried before an unsigned one is accepted. A replica that has just moved may
-     * have a key that is newer than the snapshot, and can sign only a later one.
+     * have a signing key that is newer than the snapshot, and can then sign only a later snapshot.
      */
     private static final int UNSIGNED_CUTS_MAX = 3;
 

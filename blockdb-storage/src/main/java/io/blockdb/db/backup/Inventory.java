@@ -65,9 +65,8 @@ record Inventory(SortedMap<String, Long> items) {
     }
 
     /**
-     * Returns whether a backed-up timestamp is intact. A listed one must match its checksum. An unlisted one is also
-     * compared with the database's own copy, if {@code own} is not null: if they differ, it is accepted only if it
-     * alone is well-formed.
+     * Returns whether a backed-up timestamp is intact. A listed timestamp must match its checksum. An unlisted one must
+     * equal {@code own}, the database's copy, or else be well-formed while {@code own} is null or malformed.
      */
     boolean accepts(String name, byte[] stamp, byte @Nullable [] own) {
         return has(name) || own == null

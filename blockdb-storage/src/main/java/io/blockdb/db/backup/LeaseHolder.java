@@ -5,11 +5,11 @@ import java.util.regex.Pattern;
 
 /**
  * The content of the lease object, which identifies the writer of a continuous backup. Releases up to 0.5.0 write only
- * the name. They read any longer string as another server's name, and so respect the lease.
+ * the name. They take a name with a token for another server's name, and so respect the lease.
  *
  * @param name the name of the server or cluster; empty once the lease is released
- * @param token the random token of the holding process; empty if the holder runs an older release, or its cluster has
- *     such a member
+ * @param token the random token of the holding process; empty if the holder, or another member of its cluster, runs an
+ *     older release
  * @param slow whether the holder renews only once a minute, as every writer without a token does
  */
 record LeaseHolder(String name, String token, boolean slow) {

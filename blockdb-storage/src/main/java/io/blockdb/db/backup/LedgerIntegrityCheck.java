@@ -113,7 +113,7 @@ public final class LedgerIntegrityCheck {
 
     /**
      * Returns the number of erased values, including those whose bytes are still present. Opening the database
-     * overwrites those.
+     * overwrites such bytes.
      */
     public long erased() {
         return values.erased();

@@ -19,8 +19,8 @@ import java.util.stream.LongStream;
  */
 final class ListingSchedule {
     /**
-     * The time in which the slices cover all pack files. It leaves an hour of the day for handling what the listings
-     * find.
+     * The time in which the scrubbing rounds together list all pack files. It leaves an hour of the day for handling
+     * what the listings find.
      */
     private static final Duration PERIOD = Duration.ofHours(23);
 
@@ -36,7 +36,9 @@ final class ListingSchedule {
      */
     private static final int NEWEST_DIVISOR = 10;
 
-    /** The most slices that are listed separately. More would take more requests than a complete listing. */
+    /**
+     * The most ranges of pack files that are listed separately. More would take more requests than a complete listing.
+     */
     private static final int SPANS_MAX = 16;
 
     private final BucketObjects objects;
@@ -65,7 +67,7 @@ final class ListingSchedule {
         listAll = true;
     }
 
-    /** Adds a pack file whose objects may have changed to the following listings. */
+    /** Makes the following listings include a pack file, because its objects may have changed. */
     void add(PackRange range, PackCatalog known) {
         if (!next(known).covers(range)) {
             add(new Span(range.from(), range.from() + 1, 1));
@@ -113,7 +115,10 @@ final class ListingSchedule {
                 .toArray();
     }
 
-    /** Drops the added slices from the listings, once their superseded values objects have been deleted. */
+    /**
+     * Drops the ranges of pack files that were added to the listings. Call this method after the superseded values
+     * objects in those ranges have been deleted.
+     */
     void cleaned() {
         listAll = false;
         addedSpans.clear();
@@ -128,7 +133,8 @@ final class ListingSchedule {
         int newest = policy.listedPacks() / NEWEST_DIVISOR;
         long from = starts.length <= newest ? 0 : starts[starts.length - newest - 1];
         for (PackRange range : known.live()) {
-            // Also cover the final pack file that a merge may create, which begins at the same step as an interim one.
+            // Also list the final pack file that a merge may create. It would begin at the same step as an interim pack
+            // file.
             from = range.interim() ? Math.min(from, range.from()) : from;
         }
         List<Span> spans = new ArrayList<>(addedSpans);

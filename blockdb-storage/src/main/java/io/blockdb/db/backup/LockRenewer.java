@@ -81,8 +81,8 @@ final class LockRenewer {
         try {
             objects.bucket().renewLock(name, null, until);
         } catch (Bucket.RefusedException rejection) {
-            // Ignore the rejection for a lost object, which a repair uploads again, and for an unbundled timestamp that
-            // may already have a longer lock, which cannot be shortened.
+            // Ignore the rejection if the object is lost, because a repair uploads it again. Also ignore it for an
+            // unbundled timestamp that may already have a longer lock, because a lock cannot be shortened.
             for (Version version : objects.versions(name)) {
                 boolean longer = name.startsWith(Inventory.ANCHORS)
                         && !policy.hasOutlived(version, policy.lock().minus(lockDuration));

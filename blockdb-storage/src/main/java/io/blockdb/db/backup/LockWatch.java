@@ -21,9 +21,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads from the bucket the actual expiry of the object locks on everything that a restore needs. This is a safety net
- * for {@link LockRenewer}: whatever has prevented a renewal, it extends a lock that is about to expire, and reports one
- * that has expired.
+ * Reads from the bucket the actual expiry of the object locks on everything that a restore needs. This class is a
+ * safety net in case {@link LockRenewer} misses a renewal for any reason. It extends a lock that is about to expire,
+ * and reports a lock that has expired.
  *
  * <p>Confined to the maintenance thread, except for {@link #earliest()}.
  */
@@ -31,9 +31,9 @@ final class LockWatch {
     static final int AT_ONCE = 50;
 
     /**
-     * The most unpacked steps, and restore points, whose locks are checked and renewed. The first ones are chosen,
-     * because the steps with short locks directly follow the pack files. A larger backup without pack files keeps its
-     * original locks.
+     * The most steps outside pack files whose locks are checked and renewed. The same limit applies to restore points.
+     * The oldest are chosen, because the steps with short locks directly follow the pack files. Further steps, as in a
+     * large backup without pack files, keep their original locks.
      */
     static final int STEPS_MAX = 100_000;
 

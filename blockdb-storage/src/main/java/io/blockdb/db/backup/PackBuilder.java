@@ -42,7 +42,8 @@ final class PackBuilder {
     private Boundary end;
 
     /**
-     * The restore point at the current end, held back until it is known whether the next point supersedes it; or null.
+     * The restore point that was added last, or null. It is held back until it is known whether the next point
+     * supersedes it.
      */
     private @Nullable Point pendingPoint;
 
@@ -64,8 +65,8 @@ final class PackBuilder {
     }
 
     /**
-     * Returns the size in bytes that decides whether the pack file is full: that of its blocks, or twice that of its
-     * erasable values if that is more. Values count double because each erasure rewrites them all.
+     * Returns the size in bytes that decides whether the pack file is full: the size of the blocks, or twice the size
+     * of the erasable values, whichever is greater. Values count double because each erasure rewrites them all.
      */
     long size() {
         return Math.max(blockBytes, 2 * valueBytes);

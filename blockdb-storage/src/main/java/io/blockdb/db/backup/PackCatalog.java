@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PackCatalog {
     /**
-     * Orders pack files so that, of two that contain the same step, the preferred one is greater: the one that ends
-     * later, then a final one, then the one that begins earlier.
+     * Orders pack files so that, of two that contain the same step, the preferred one is greater. The criteria are, in
+     * order: ending later, being final rather than interim, and beginning earlier.
      */
     private static final Comparator<PackRange> PREFERENCE = Comparator.comparingLong(PackRange::to)
             .thenComparing(range -> !range.interim())
@@ -65,7 +65,10 @@ public final class PackCatalog {
         return newest.values();
     }
 
-    /** Adds an object, which must be the highest generation so far. Ignores a name that belongs to no pack file. */
+    /**
+     * Adds an object by name. No higher generation of the object may have been added before. Ignores a name that
+     * belongs to no pack file.
+     */
     void add(String name) {
         PackRange range = PackRange.of(name);
         if (range != null) {
@@ -116,7 +119,11 @@ public final class PackCatalog {
         return newest.containsKey(stem);
     }
 
-    /** Returns the name of a stem's highest generation, or of generation 0 if none exists. */
+    /**
+     * Returns the name of an object's highest generation, or of generation 0 if none exists.
+     *
+     * @param stem the object's name without the generation
+     */
     String name(String stem) {
         return newest.getOrDefault(stem, BucketObjects.withGeneration(stem, 0));
     }

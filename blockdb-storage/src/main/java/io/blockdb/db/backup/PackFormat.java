@@ -45,15 +45,18 @@ final class PackFormat {
     }
 
     /**
-     * A pack file's range, and the restore points that it keeps. Both objects of the pack file begin with this header,
-     * so either suffices to rebuild the other from the ledgers.
+     * A pack file's range of steps, and the restore points that the pack file keeps. Both objects of the pack file
+     * begin with this header, so either object suffices to rebuild the other from the ledgers.
      */
     record PackHeader(Boundary start, Boundary end, List<Point> points) {}
 
-    /** The erasable values of a pack, by shard. */
+    /** The header of a pack file, and its erasable values by shard. */
     record PackValues(PackHeader header, List<Values> shards) {}
 
-    /** Returns the parts of an object with the encoded header prepended. Each part has its own checksum. */
+    /**
+     * Returns the parts of one object of a pack file: the encoded header, followed by {@code parts}. Each part has its
+     * own checksum.
+     */
     static List<byte[]> encode(PackHeader header, List<byte[]> parts) {
         ByteWriter body = new ByteWriter(1024).varint(parts.size());
         for (Boundary boundary : List.of(header.start, header.end)) {

@@ -163,8 +163,8 @@ final class PackStore {
     }
 
     /**
-     * Returns the listing to perform next. While any corruption is known, it covers all pack files, because the cause
-     * may be a change to other ones.
+     * Returns the listing to perform next. While any corruption is known, the listing covers all pack files, because a
+     * pack file that looks lost may have been replaced by another.
      */
     PackListing listing() {
         if (damage() != null) {
@@ -229,8 +229,8 @@ final class PackStore {
         PackRange range = all.iterator().next();
         PackHeader last = boundsIfOnline(range);
         if (archived.contains(range)) {
-            // Use the last pack file's last restore point instead. It also remains as a separate object, which is too
-            // small to be archived.
+            // The archived pack file's header is unreadable, so use its last restore point instead. That point also
+            // remains as a separate object, which is too small to be archived.
             Point point = objects.newestPoint(each -> each.steps() <= range.to());
             if (point != null && point.steps() == range.to()) {
                 return Boundary.after(point);
@@ -284,8 +284,8 @@ final class PackStore {
     }
 
     /**
-     * Uploads those of a pack file's two objects that are missing or corrupt, the values first. Then reads both back,
-     * and compares them with the ledgers.
+     * Uploads a pack file's values object and then its blocks object, skipping one that already exists and is not known
+     * to be corrupt. Then reads both back, and compares them with the ledgers.
      */
     void write(PackBuilder pack, boolean interim) throws IOException {
         PackHeader header = pack.finish();
@@ -310,8 +310,8 @@ final class PackStore {
     }
 
     /**
-     * Returns whether the objects that the given pack files supersede may be deleted. That requires that no corruption
-     * is known, and that each of them has recently passed {@link #check}, which is run if necessary.
+     * Returns whether the objects that the given pack files supersede may be deleted. No corruption may be known, and
+     * each pack file must have passed {@link #check} recently. Runs that check if necessary.
      */
     boolean canReplace(List<PackRange> packs) throws IOException {
         for (PackRange range : packs) {
@@ -378,8 +378,9 @@ final class PackStore {
     }
 
     /**
-     * Returns whether a pack file contains all erasable values that the ledgers have in its range. Also removes from it
-     * any values that the ledgers have erased, which a stalled writer may have uploaded again.
+     * Returns whether a pack file contains all erasable values that the ledgers have in the same range. Also rewrites
+     * the pack file without any values that the ledgers have erased, because a stalled writer may have uploaded those
+     * again.
      */
     boolean checkValues(PackRange range, PackValues stored) throws IOException {
         List<End> last = stored.header().end().ends();

@@ -78,7 +78,7 @@ final class PackWriter {
     }
 
     /**
-     * Merges the first run of interim pack files into a final one, if their number or age has reached the policy's
+     * Merges the first consecutive interim pack files into a final one, if their number or age has reached the policy's
      * limit, or a final pack file follows them.
      */
     boolean mergeIfDue() throws IOException {
@@ -188,8 +188,8 @@ final class PackWriter {
     }
 
     /**
-     * Extends the pack file step by step, up to the last step before {@code target}, which it leaves out. From a
-     * corrupt step on, it chooses new step boundaries.
+     * Extends the pack file step by step, until only one step is left before {@code target}. From a corrupt step on,
+     * new step boundaries are chosen.
      *
      * @return whether the caller may add that last step; false if the pack file is large enough
      */

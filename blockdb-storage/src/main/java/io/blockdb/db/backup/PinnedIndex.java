@@ -78,8 +78,8 @@ final class PinnedIndex implements Closeable {
     }
 
     /**
-     * Makes {@code to} a copy of one SSTable, and returns whether it was hard-linked, copied, or kept because it was
-     * already equal. An existing independent copy is never replaced by a link.
+     * Makes {@code to} a copy of one SSTable, and returns how: by a hard link, by copying, or by keeping an equal file.
+     * An existing independent copy is never replaced by a link.
      */
     CopyMode copy(long fileNumber, Path to, boolean mayLink) throws IOException {
         Path from = SstableFormat.path(root, fileNumber);

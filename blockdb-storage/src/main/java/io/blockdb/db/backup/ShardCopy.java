@@ -119,8 +119,8 @@ public final class ShardCopy {
     }
 
     /**
-     * Verifies the blocks of the earlier backup. Corruption is not repaired, because the replicas store their blocks in
-     * different files.
+     * Verifies the blocks of the earlier backup. A corrupt file is not replaced from the source, because the replicas
+     * divide the same blocks into different files.
      */
     private void checkEarlier(Ledger ledger) throws IOException {
         if (!checked.isGenesis()) {

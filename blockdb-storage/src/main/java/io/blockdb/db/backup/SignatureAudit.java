@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SignatureAudit {
     /**
-     * The policy for a checkpoint that is already known to be consistent with the end of its retired keys. It accepts
-     * unproved extension lines too, because a restore relies on none of them.
+     * The policy for a checkpoint that is already known to be consistent with the {@link KeyEnd} of each retired key
+     * that signed it. The policy also accepts a checkpoint's unproved extension lines, because a restore relies on none
+     * of them.
      */
     private static final RetiredKeyPolicy ASSUME_CONSISTENT = new RetiredKeyPolicy() {
         @Override
@@ -46,8 +47,8 @@ public final class SignatureAudit {
     private final Map<VerifierKey, Long> addedAt = new LinkedHashMap<>();
 
     /**
-     * The checkpoints that {@link #verify} has found consistent with the end of their keys. A second pass inherits
-     * these but not the recorded roots, because it may read different blocks.
+     * The checkpoints that {@link #verify} has accepted. A second pass inherits these checkpoints, but not the recorded
+     * roots, because that pass may read different blocks.
      */
     private final Set<Checkpoint> acceptedCheckpoints;
 
@@ -79,7 +80,10 @@ public final class SignatureAudit {
         addedAt.putIfAbsent(key, height);
     }
 
-    /** Records the Merkle root if a retired key ends at the tree's current size. Call it after each block. */
+    /**
+     * Records the Merkle root if the validity of a retired key ends at the tree's current size. Call this method after
+     * each block.
+     */
     void grown(MerkleTree tree) {
         if (endSizes.contains(tree.size())) {
             roots.put(tree.size(), tree.root());
@@ -92,8 +96,9 @@ public final class SignatureAudit {
     }
 
     /**
-     * Returns whether a checkpoint's signatures are valid, assuming that it is consistent with the end of any retired
-     * key. {@link #verify} checks that assumption after all blocks have been read.
+     * Returns whether a checkpoint's signatures are valid, assuming that the checkpoint is consistent with the
+     * {@link KeyEnd} of any retired key that signed it. {@link #verify} checks that assumption after all blocks have
+     * been read.
      */
     static boolean mayAccept(Checkpoint checkpoint, CheckpointVerifier verifier) {
         try {
@@ -105,8 +110,8 @@ public final class SignatureAudit {
     }
 
     /**
-     * Returns the end of the retired key with which a checkpoint must be consistent. Returns null if no such end
-     * applies, or the checkpoint is invalid.
+     * Returns the last tree for which the retired key that signed a checkpoint is valid. The checkpoint must be a
+     * prefix of that tree. Returns null if no such limit applies, or the checkpoint is invalid.
      */
     static @Nullable KeyEnd endFor(Checkpoint checkpoint, CheckpointVerifier verifier) {
         try {
@@ -118,8 +123,8 @@ public final class SignatureAudit {
 
     /**
      * Verifies the signatures of a checkpoint whose root the caller has already checked against the blocks. If a
-     * retired key has signed it, the blocks must lead to that key's end. If they stop before that end, the verifier's
-     * own policy decides.
+     * retired key has signed the checkpoint, the blocks must lead to the root in that key's {@link KeyEnd}. If there
+     * are too few blocks for that, the verifier's own policy decides.
      */
     public void verify(Checkpoint checkpoint, CheckpointVerifier verifier) throws ProofException {
         KeyEnd end = verifier.endFor(checkpoint);
@@ -142,8 +147,8 @@ public final class SignatureAudit {
     }
 
     /**
-     * Returns a message that names the untrusted keys of the ledger that have signed a checkpoint, as after a key
-     * rotation, and advises the operator. Returns an empty string if there are none.
+     * Returns advice for the operator if keys that the ledger records, but that are not trusted, have signed a
+     * checkpoint, as after a key rotation. The message names those keys. Returns an empty string if there are none.
      */
     public String rotation(Checkpoint checkpoint, CheckpointVerifier verifier) {
         String added = addedAt.entrySet().stream()

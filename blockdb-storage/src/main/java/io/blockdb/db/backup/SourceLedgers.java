@@ -25,8 +25,12 @@ import java.util.stream.IntStream;
  */
 public record SourceLedgers(List<BackupShard> shards, BackupSource.Cuts cuts, String url) {
     /**
-     * Consecutive blocks of each shard, with the erasable values that were moved out of them, each ledger's end after
-     * them, and their total size in bytes.
+     * Consecutive blocks of each shard.
+     *
+     * @param blocks the blocks by shard, without their erasable values
+     * @param values those values, by shard
+     * @param ends where each ledger ends after the blocks
+     * @param bytes the total size of the blocks and values
      */
     record Slice(List<List<LedgerBlock>> blocks, List<Values> values, List<End> ends, int bytes) {}
 
@@ -102,8 +106,8 @@ public record SourceLedgers(List<BackupShard> shards, BackupSource.Cuts cuts, St
     }
 
     /**
-     * Throws unless each ledger contains the block at which an object in the bucket ends, and so has the same history
-     * up to there.
+     * Throws unless each ledger contains the block that {@code inBucket} names for it. The ledgers and the backup then
+     * have the same history up to those blocks.
      */
     void requireOurs(List<End> inBucket) throws IOException {
         if (inBucket.size() != count()) {

@@ -115,7 +115,8 @@ final class WriterLease {
     }
 
     /**
-     * Updates the role and the wait from a lease object, and throws unless this writer holds the lease or may take it.
+     * Updates this writer's role from a lease object, and its wait for the lease's expiry. Throws unless this writer
+     * holds the lease or may take it.
      *
      * @param requestedAt when the read began, so that a slow response does not count as time without a renewal
      */
@@ -147,8 +148,8 @@ final class WriterLease {
     }
 
     /**
-     * Throws if the host forbids a takeover. That also discards the wait, so that a clone's earlier renewals are not
-     * counted again after an operator has allowed the takeover.
+     * Throws if the host forbids a takeover. In that case the observation of the lease is discarded, so that a clone's
+     * earlier renewals are not counted again after an operator has allowed the takeover.
      */
     private void requireTakeoverAllowed() throws BackupInUseException {
         String reason = host.takeoverForbidden();
@@ -190,7 +191,10 @@ final class WriterLease {
         return note.text().isEmpty() && (note.damaged() == null || host.token().isEmpty());
     }
 
-    /** Returns the current wait if the lease object is unchanged, and otherwise a new wait that begins now. */
+    /**
+     * Returns the current wait for the lease's expiry if the lease object is unchanged, and otherwise a new wait that
+     * begins now.
+     */
     private Wait observe(BucketNote note) throws IOException {
         Instant now = monotonicClock.instant();
         LeaseObservation before = wait != null ? wait.at(now) : host.savedLeaseObservation();
@@ -260,8 +264,8 @@ final class WriterLease {
         highestAttempted = Math.max(highestAttempted, note.number() + 1);
         oldObjectsRemain = !note.replace(objects, self.text()) && note.number() >= 0;
         if (role != Role.HOLDER) {
-            // Read the lease back. The conditional write also succeeds if the holder has renewed twice meanwhile, and
-            // has deleted this number again.
+            // Read the lease back, because a successful conditional write does not prove a takeover. The holder may
+            // have renewed twice meanwhile, and already deleted the object with this number.
             requireFree();
         }
         writtenToken = token;
@@ -269,8 +273,8 @@ final class WriterLease {
     }
 
     /**
-     * Stops renewing the lease, because another member may lead for a while. A wait for the lease's expiry continues,
-     * because frequent elections would otherwise keep it from ever finishing.
+     * Stops renewing the lease, because another member may lead for a while. If this writer is waiting for the lease to
+     * expire, the wait continues, because frequent elections would otherwise restart it for ever.
      */
     synchronized void forget() {
         untilRenewal.end();

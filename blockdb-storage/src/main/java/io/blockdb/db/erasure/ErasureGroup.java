@@ -8,16 +8,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Groups consecutive batches of erasures, so that {@code ErasureExecutor} physically erases them in one step. Each file
- * of a secondary index is then rewritten once for all of them. Open the group before committing the first batch, and
- * close it promptly, because it delays other erasures too.
+ * Groups consecutive batches of erasures, so that {@code ErasureExecutor} overwrites their values in one step. Each
+ * file of a secondary index is then rewritten once for all of them. Open the group before committing the first batch,
+ * and close it promptly, because an open group delays other erasures too.
  *
  * <p>Threading: not thread-safe.
  */
 final class ErasureGroup implements AutoCloseable {
     /**
-     * The number of erasures that a full group leaves free in the executor's step, for its own last batch and for other
-     * callers.
+     * The margin that a full group keeps below {@link ErasureQueue#STEP_MAX}, the most erasures that are carried out
+     * together. It is for the group's own last batch, and for the erasures of other callers.
      */
     private static final int SPARE = 1000;
 

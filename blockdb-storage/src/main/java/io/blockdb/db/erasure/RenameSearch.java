@@ -59,7 +59,7 @@ final class RenameSearch {
     /**
      * Traces the key's values from sequence {@code first} to {@code last}, inclusive, starting with the newest.
      *
-     * @return by sequence, the keys of the entries under other keys that still contain one of the values
+     * @return the entries of other keys that still contain one of the values, as a map from sequence to key
      */
     SortedMap<Long, byte[]> from(long first, long last) throws IOException {
         Revision own = upTo(key, last);
@@ -86,8 +86,8 @@ final class RenameSearch {
     }
 
     /**
-     * Enqueues the neighbours of one put. Its value may have come from a revision that its batch replaced, and may have
-     * gone to a put in the batch that replaced it.
+     * Enqueues the revisions to or from which a put's value may have moved. The value may have come from any revision
+     * that the put's batch replaced. It may have gone to any put in the later batch that replaced this put.
      */
     private void visit(long sequence) throws IOException {
         byte[] holder = leaf(sequence).key();
@@ -111,10 +111,10 @@ final class RenameSearch {
     }
 
     /**
-     * Returns whether the put {@code to} may have received its value from the revision {@code from}, which its batch
-     * replaced. If the source was deleted or has the same key, its value need only be a prefix, because of
-     * {@code APPEND}. Otherwise the values must be equal, since batches often overwrite unrelated keys. If a value is
-     * erased, equal lengths count instead, but only after a delete or a change of the expiry.
+     * Returns whether the put {@code to} may have received its value from the revision {@code from}, which was replaced
+     * in the batch of {@code to}. If the source was deleted or has the same key, its value need only be a prefix,
+     * because of {@code APPEND}. Otherwise the values must be equal, since batches often overwrite unrelated keys. If a
+     * value is erased, equal lengths count instead, but only after a delete or a change of the expiry.
      *
      * @param deleted whether the batch deleted the key of {@code from}
      */

@@ -68,8 +68,9 @@ public final class RetentionSweeper {
     private static final Duration OVERDUE_WHILE_OFF = Duration.ofDays(2);
 
     /**
-     * The number of rounds of {@link Sweeps#read} after which the values found so far are committed. The apply step
-     * looks up each value's entry, table by table, and this much of the ledger is still in its cache.
+     * The number of scan rounds ({@link Sweeps#read}) after which the erasures of the values found so far are
+     * committed. Applying an erasure reads the block of the erased entry, and the blocks of this many rounds fit into
+     * the cache for those reads.
      */
     private static final int COMMITTED_ROUNDS = 4;
 
@@ -83,8 +84,9 @@ public final class RetentionSweeper {
     private static final int REPORT_ROUNDS_MAX = 2;
 
     /**
-     * The longest pause between two sweeps of a table, which is otherwise a hundredth of its retention period. Pausing
-     * batches the erasures, each of which purges the Raft log in a cluster.
+     * The longest pause between two sweeps of a table. Below this limit, the pause is a hundredth of the table's
+     * retention period. The pause lets erasures accumulate, because in a cluster each round of erasures forces a purge
+     * of the Raft log.
      */
     private static final Duration SWEEP_PAUSE_MAX = Duration.ofMinutes(1);
 
@@ -204,9 +206,9 @@ public final class RetentionSweeper {
         ReadView view = views.now();
         List<Task> tasks = tasks(view);
         doneAt.keySet().retainAll(new HashSet<>(tasks));
+        // Do not report the pause here. Every member reports it through reportedPause(), and only while it lasts.
         if (pauseReason() != null) {
-            return StepResult
-                    .STANDBY; // Every member reports the reason through reportedPause(), and only while it lasts.
+            return StepResult.STANDBY;
         }
         String clockProblem = clock.doubt();
         if (clockProblem != null && !tasks.isEmpty()) {
@@ -291,9 +293,9 @@ public final class RetentionSweeper {
     }
 
     /**
-     * Erases the tasks' due values, up to about one step of the executor, and waits until they are overwritten. Two
-     * threads may call this concurrently. One of them may then have a batch rejected, and the progress that either
-     * records is still valid.
+     * Erases the tasks' due values, at most about as many as one {@link ErasureGroup} holds, and waits until they are
+     * overwritten. Two threads may call this concurrently. One of them may then have a batch rejected, and the progress
+     * that either records is still valid.
      */
     private Erased erase(ReadView view, List<Task> tasks, boolean inBackground) throws IOException {
         Map<Task, TableSweep> accepted = begin(view, tasks, false);
@@ -365,6 +367,10 @@ public final class RetentionSweeper {
         }
     }
 
+    /**
+     * Returns the warning for {@link #warnAtClose}, or null. It throws nothing, because no failure here may prevent the
+     * database from closing.
+     */
     private @Nullable String closeWarning() {
         Replication members = replication;
         try {
@@ -380,9 +386,7 @@ public final class RetentionSweeper {
                             reportedPause(),
                             "If the clock is right, call retention().eraseDue() before closing, or run 'erase --due'");
         } catch (IOException | RuntimeException e) {
-            LOG.debug(
-                    "it is not known whether values are due",
-                    e); // No failure here may prevent the database from closing.
+            LOG.debug("it is not known whether values are due", e);
             return null;
         }
     }
@@ -447,8 +451,8 @@ public final class RetentionSweeper {
         LedgerPoint goal = state.scanner().pointWith(view.entries());
         TableSweep sweep = new TableSweep(view, RetentionReader.protection(view, table), period, null, false);
         while (sweep.step(goal) && clock.nanos() - begin < COUNT_TIME_MAX.toNanos()) {
-            List<TableSweep.Batch> unused =
-                    sweep.takeBatches(); // Discard the batches, because only the count is needed.
+            // Discard the batches, because only the count is needed.
+            List<TableSweep.Batch> unused = sweep.takeBatches();
         }
         return new DueCount(sweep.found(), sweep.isDone());
     }
@@ -463,8 +467,8 @@ public final class RetentionSweeper {
         if (clockProblem != null) {
             throw new ReadOnlyException("nothing is erased for its age while " + clockProblem, null);
         }
-        // Legal holds may have been lost with a part of the ledger. That must stop a scheduled job as well as
-        // background erasure.
+        // If blocks were lost, as in a restore, legal holds may have been lost with them. So erasure by age waits for
+        // an admin, even when it is requested explicitly, as by a scheduled job.
         String waitReason = breaks.whyErasureWaits();
         if (waitReason != null && !tasks(views.now()).isEmpty()) {
             throw new RefusedException(

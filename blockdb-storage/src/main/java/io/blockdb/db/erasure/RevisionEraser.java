@@ -93,8 +93,8 @@ public final class RevisionEraser {
             Put newestPut = putsBefore(end).get(0);
             try {
                 if (scope == RevisionScope.ALL && newestPut.hasValue()) {
-                    // A concurrent Redis command may be copying the current value to a new revision. The single-value
-                    // erasure also erases such copies.
+                    // A concurrent Redis command may be copying the current value to a new revision. So erase that
+                    // value through ErasureOperations, which also erases such copies.
                     operations.erase(views, table, key, newestPut.sequence(), recorder);
                 }
                 eraseBefore(end, recorder);
@@ -207,8 +207,8 @@ public final class RevisionEraser {
         if (last == null) {
             return new ErasedRevisions(0, remaining, null, new ErasureCopies(List.of(), List.of(), warnings));
         }
-        // Repeating an erasure writes nothing. The returned commit also includes the erasure of any prepared write
-        // (intention), which is overwritten last.
+        // Repeat the last erasure to get its commit; that writes nothing. With shards, the commit also erases the
+        // value's copy in a prepared write (intention), which is overwritten last.
         Commit found = recorder.erase(List.of(last.sequence()));
         operations.await(found);
         Commit commit = new Commit(

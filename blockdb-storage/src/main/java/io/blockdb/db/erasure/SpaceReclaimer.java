@@ -164,9 +164,9 @@ public final class SpaceReclaimer {
     private boolean reclaim(long number, long hint) throws IOException {
         boolean last = isLast(number);
         long size = thinner.storedSize(number);
-        // Backups hard-link segments without erasable values, so those must not be rewritten. A known hint implies
-        // erased values, including copied ones whose erasures are not visible yet. An unknown hint needs a look at
-        // _erasures.
+        // A segment without erased values must not be rewritten, because a backup may share its file through a hard
+        // link. If the estimate is known, the segment has erased values, even if they were copied from another member
+        // and their erasures are not visible yet. If it is unknown, search _erasures.
         long gain = thinner.thin(number, hint < ErasedSpace.UNKNOWN || hasErasures(number));
         if (gain > 0 && !isLarge(last, gain, size)) {
             rewrittenAt.put(last ? LAST : number, nanos());

@@ -37,8 +37,8 @@ final class BackgroundReadBack {
     private final Lag lag;
 
     /**
-     * The verified position, in bytes, that is assumed until the checkpointer has started read-back verification: the
-     * end of the ledger at startup, or at the last attempt.
+     * The ledger offset, in bytes, up to which blocks count as verified until the checkpointer has started read-back
+     * verification. It is the end of the ledger at startup, or at this task's last attempt to verify.
      */
     private volatile long assumedPosition;
 

@@ -35,8 +35,8 @@ final class EntryHashFile {
     static final String NAME = "ENTRY_HASHES";
 
     /**
-     * The number of consecutive entries that the cache holds. A block does not wrap around at the end of the file, but
-     * the file still stays within 85 MiB.
+     * The number of consecutive entries that the cache holds. A block that begins near the end of the file extends the
+     * file instead of wrapping around. Even so, the file stays within 85 MiB.
      */
     static final int CAPACITY = 1 << 21;
 

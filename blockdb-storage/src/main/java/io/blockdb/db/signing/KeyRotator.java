@@ -111,7 +111,8 @@ final class KeyRotator {
 
     /**
      * Generates the next key, commits its entry and has the old key endorse it, skipping the steps that an earlier call
-     * completed.
+     * completed. It first fetches the external signer's public keys again, since there may be a new one, and so fails
+     * early if the signer is down.
      *
      * @param prefersConfigured whether a newly configured key takes precedence over one that was prepared earlier
      */
@@ -120,10 +121,7 @@ final class KeyRotator {
         KeyFiles files = checkpointer.files();
         ExternalSigner signer = files.signer();
         if (signer != null) {
-            byte[] unused =
-                    signer.newest(); // Refresh the signer's keys, since it may have a new one. This also fails early
-            // if it is
-            // down.
+            byte[] unused = signer.newest();
         }
         LedgerKeys keys = checkpointer.keysToSign();
         Checkpointer.SignedCheckpoint newest = checkpointer.newest();
@@ -312,9 +310,9 @@ final class KeyRotator {
         KeyCensus census = replication.get().census();
         LedgerKeys keys = checkpointer.keysToSign();
         String signingMember = census.signer();
+        // A new member never had an anchor file, so a missing file is not a loss.
         if (signingMember != null && availableKeys(keys).isEmpty()) {
-            checkpointer.beginIfMissing(
-                    keys.origin()); // A new member never had an anchor file, so a missing one is not a loss.
+            checkpointer.beginIfMissing(keys.origin());
         }
         boolean anchorUnusable = !isAnchorUsable(keys);
         List<LedgerKey> lost = signingMember == null ? allActive(keys, census) : lostHere(keys, census, anchorUnusable);
@@ -326,7 +324,7 @@ final class KeyRotator {
             checkpointer.startAnew(key);
         }
         if (signingMember == null) {
-            signIfPossible(); // With another member that can sign, the new key must wait for its endorsement.
+            signIfPossible(); // If another member can sign, the new key awaits that member's endorsement instead.
         }
         return new KeyRotation(key, lost.stream().map(LedgerKey::key).toList(), null);
     }

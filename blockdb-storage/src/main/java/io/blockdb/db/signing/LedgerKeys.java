@@ -34,8 +34,9 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>If the older keys are lost, no endorsement is possible. The batch that adds the key then retires all others,
  *       which shows that verifiers had to be given the new key directly.
- *   <li>A restore repeats the key changes from blocks that it has left out. Their endorsements were for those blocks,
- *       so the keys that it leaves active need none.
+ *   <li>A restore to an earlier point drops the later blocks, and writes the key changes of those blocks again. The
+ *       checkpoints that endorsed these keys cover the dropped blocks, and so do not fit the restored ledger. Therefore
+ *       the keys that are active after a restore need no endorsement.
  * </ul>
  *
  * <p>Threading: immutable.

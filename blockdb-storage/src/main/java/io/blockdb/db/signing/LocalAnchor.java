@@ -42,8 +42,8 @@ public final class LocalAnchor {
     private final @Nullable Path externalFile;
 
     /**
-     * The writer of each anchor file, in the order of writing. The external file comes first: it is the one that may be
-     * unavailable, and then no checkpoint must be returned.
+     * The writer of each anchor file, in the order of writing. The external file comes first, because it may be
+     * unavailable. If its write fails, {@code keys/ANCHOR} stays unchanged, and no caller receives the checkpoint.
      */
     private final Map<Path, AnchorWriter> writers = new LinkedHashMap<>();
 

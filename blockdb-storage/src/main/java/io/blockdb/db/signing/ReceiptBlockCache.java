@@ -75,8 +75,8 @@ final class ReceiptBlockCache {
         LedgerBlock block = fresh != null ? fresh : ledger.bodyOfSequence(sequence);
         int bytes = block.settle();
         long first = block.header().firstSequence();
-        // A block fresh from read-back verification serves a verified write, which should not pay for filling the hash
-        // file that only later reads may need.
+        // If the block comes from read-back verification, its writer is probably waiting for this receipt. Do not delay
+        // that writer by filling the hash file, which helps only later reads.
         boolean stores = fresh == null && hashes.wants(block.header(), (int) (sequence - first));
         boolean keepsTree = block.entryCount() >= TREE_ENTRIES_MIN;
         EntryTree tree = keepsTree ? trees.get(first) : null;

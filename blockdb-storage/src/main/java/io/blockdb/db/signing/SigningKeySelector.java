@@ -134,12 +134,13 @@ final class SigningKeySelector {
                 problems.add("key " + keyId + " may sign only after a checkpoint signed by an older key covers block "
                         + key.height() + ", which added it");
             } else if (!files.has(keyId)) {
+                // If the key is not found and a signer is down, fail, because that signer may hold it. Do not fall back
+                // to a newer key, which verifiers may not know.
                 SelectedKey elsewhere = findOutsideDirectory(files, key);
                 if (elsewhere != null) {
                     return elsewhere;
                 }
-                files.requireSignersWorking(); // A signer that is down may hold this key. Do not fall back to a
-                // newer key, which verifiers may not know.
+                files.requireSignersWorking();
                 problems.add(files.path(keyId) + " is missing: put it back with 'blockdb-cli -d DIR key load FOLDER',"
                         + " or configure its file as signing key. If it is outside the process, configure its signer");
             } else {

@@ -29,8 +29,8 @@ final class RecordGroup {
     private static final int ROOT = 1;
 
     /**
-     * The first node number in {@link #upperHashes}, which holds the three levels below the root. In a full group,
-     * those are the subtrees of 16, 8 and 4 records.
+     * The number of the first tree node whose hash {@link #upperHashes} returns. That method covers the three tree
+     * levels below the root, whose nodes have 16, 8 and 4 records in a full group.
      */
     private static final int UPPER_FIRST = 2;
 

@@ -65,8 +65,8 @@ public final class StateAudit {
     private StateTable.Place shardPosition = new StateTable.Place(0, 1);
 
     /**
-     * A table whose buffered records {@linkplain TableAudit#completesLargeRun complete a large run} after the last
-     * block, and are sorted next; null if there is none.
+     * A table whose buffered records are sorted into runs before the next block is read, because they
+     * {@linkplain TableAudit#completesLargeRun complete a large run}; null if there is none.
      */
     private @Nullable TableAudit sortable;
 
@@ -160,8 +160,8 @@ public final class StateAudit {
     }
 
     /**
-     * Scans the ledger from block 0, rebuilds the runs of the given tables, and compares each root when the scan
-     * reaches its block count.
+     * Scans the ledger from block 0, and rebuilds the runs of the given tables. Each table root is compared with the
+     * rebuilt runs once the scan has read all blocks that the root covers.
      *
      * @param first whether this is the first pass, which reads to the end and also checks that each root obeys the
      *     ledger's rules

@@ -52,7 +52,7 @@ final class StateRootChecker {
 
     private volatile @Nullable String problem;
 
-    /** A root that matches this node's own runs, and how long it is known to stay valid. */
+    /** A table root that matches this node's own runs, and the ledger point up to which it is known to stay valid. */
     private static final class CheckedRoot {
         final long entries;
 
@@ -130,9 +130,10 @@ final class StateRootChecker {
 
     private void check(long sequence, StateRoot root) throws IOException {
         RunSet own = runs.after(root.blocks(), newest);
+        // Skip a root that the runs have already passed. The table has changed since that root, so the next proof needs
+        // a new one anyway.
         if (own == null) {
-            return; // The runs have already passed this root. The table has changed since, so the next proof needs a
-            // new root anyway.
+            return;
         }
         if (own.entries() != root.entries() || !own.root().equals(root.hash())) {
             problem = "the root of table '" + table + "' at sequence " + sequence + " is false: expected "

@@ -88,8 +88,8 @@ final class TableProver {
     private volatile long firstBuildEnd;
 
     /**
-     * Held by a request until its confirmation is signed, so that the requests queued behind it can reuse the
-     * signature. Lock order: before {@link #lock}.
+     * Held by a request until the confirmation of the table's root is signed, so that the requests queued behind it can
+     * reuse the signature. Lock order: before {@link #lock}.
      */
     private final ReentrantLock confirming = new ReentrantLock(true);
 
@@ -104,8 +104,8 @@ final class TableProver {
     private boolean hasSeenAllRoots;
 
     /**
-     * The cached confirmation from which proofs are served, or null. It holds a reference to its runs. Guarded by this
-     * object's monitor.
+     * The cached, signed confirmation of the table's root, from which proofs are served; null if there is none. It
+     * holds a reference to its runs. Guarded by this object's monitor.
      */
     private @Nullable PageProver served;
 
@@ -113,13 +113,14 @@ final class TableProver {
     private long servingEpoch;
 
     /**
-     * Whether the runs are held back until the next root, usually the leader's, arrives. Their lag then causes no
-     * backpressure.
+     * Whether the background task has stopped extending the runs until the table's next root arrives, usually from the
+     * leader. The lag of the runs then causes no backpressure.
      */
     private volatile boolean awaitsRoot;
 
     /**
-     * Whether a request was rejected as pending. The background task then catches up and writes a root for its retry.
+     * Whether a proof request has failed with a {@link CheckpointPendingException}. The background task then catches up
+     * and writes a root, so that the client's retry succeeds.
      */
     private volatile boolean requestWaits;
 
@@ -127,8 +128,8 @@ final class TableProver {
     private volatile boolean advancing;
 
     /**
-     * Non-null if the last background round found the newest root checked and still current, so that later rounds can
-     * skip this table.
+     * Lets background rounds skip this table until it changes. Non-null if, in the last round, the table's newest root
+     * matched this node's runs and the table had not changed since that root.
      */
     private volatile @Nullable Idle idle;
 
@@ -258,8 +259,8 @@ final class TableProver {
         if (roots.follow(entry, blocks)) {
             serve(null);
             rootSeenAt = clock.nanos();
-            rootSeen = hasSeenAllRoots; // A root that already existed at startup may be old, so it does not start the
-            // pause between roots.
+            // A root that already existed at startup may be old, so it does not start the pause between roots.
+            rootSeen = hasSeenAllRoots;
         }
         hasSeenAllRoots |= roots.waitingBlocks() == StateRootChecker.NO_ROOT_WAITS;
         return entry;
@@ -317,8 +318,8 @@ final class TableProver {
         long stop = Math.min(blocks, roots.waitingBlocks());
         boolean behind = runs.tip().point().blocks() < stop;
         if (behind) {
-            boolean unused = isCurrent(
-                    stop); // Locate the table's first change after the root now, while that block is still cached.
+            // Locate the table's first change after the root now, while that block is still cached.
+            boolean unused = isCurrent(stop);
             runs.step(stop);
         }
         return behind;
@@ -331,9 +332,10 @@ final class TableProver {
     }
 
     /**
-     * Returns whether the background task may extend the runs. Runs cannot shrink, so a root that arrives after they
-     * have passed it must be recomputed from the runs of the previous root. If there are none, the runs wait for the
-     * next root, unless they are far behind or this node needs to write one.
+     * Returns whether the background task may extend the runs. Runs cannot shrink. So if a root arrives that covers
+     * fewer entries than the runs have, it can only be checked by starting from the runs of the previous root. While no
+     * root has been checked yet, the runs therefore wait for the next root, unless they are far behind or this node
+     * needs to write a root.
      */
     private boolean mayAdvance(Revision entry, boolean writesRoots) throws IOException {
         return roots.newestSequence() >= 0
@@ -379,8 +381,8 @@ final class TableProver {
             advancing = mayAdvance(entry, writesRoots);
             awaitsRoot = !advancing;
             if (waited || !advancing) {
-                return advancing; // If the runs may advance, the next round adds this table to the shared scan at the
-                // right position.
+                // If the runs may advance, the next round adds this table to the shared scan at the right position.
+                return advancing;
             }
             for (long root = roots.waitingBlocks(); step(until.blocks()); root = roots.waitingBlocks()) {
                 entry = checkReachedRoots();
@@ -472,9 +474,10 @@ final class TableProver {
             return prover.prove(question, limit, signing.entries());
         } catch (CorruptRunException e) {
             return locked(() -> {
+                // If these runs are no longer served, either another thread has found the corruption, or the next merge
+                // will find it.
                 if (!isServed(prover)) {
-                    throw pending(); // These runs are no longer served. Either another thread has found the corruption,
-                    // or the next merge will.
+                    throw pending();
                 }
                 throw e;
             });
@@ -482,9 +485,10 @@ final class TableProver {
     }
 
     /**
-     * Returns a confirmation for a get that may use a tail. That is the cached one if it has a tail, and no new root
-     * may be written yet or another request is already getting a confirmation. Otherwise this request gets one itself.
-     * The caller must release its runs.
+     * Returns a confirmed root for a get whose proof may include a tail, which is the table's entries after that root.
+     * The cached confirmation is returned if its tail is cached too, and either no new root may be written yet or
+     * another request is already getting a confirmation. Otherwise this call gets a confirmation itself. The caller
+     * must release the result's runs.
      */
     PageProver lastOrNext(long needed, Predicate<PageProver> hasTail) throws IOException {
         PageProver last = nanosUntilNextRoot() > 0 || confirming.isLocked() ? served(1) : null;

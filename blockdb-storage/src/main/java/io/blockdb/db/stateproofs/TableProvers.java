@@ -71,7 +71,10 @@ public final class TableProvers implements AutoCloseable {
      */
     private static final long MEMORY_RUN_BYTES = 4 << 20;
 
-    /** The heap limit for the cached tails of all tables, in bytes. */
+    /**
+     * The heap limit, in bytes, for the cached tails of all tables. A tail is a table's entries after its last root
+     * ({@link TailProver}).
+     */
     private static final long TAILS_BYTES_MAX = 32 << 20;
 
     /**
@@ -126,9 +129,9 @@ public final class TableProvers implements AutoCloseable {
     private Map<TableName, Long> newestStateEntries = Map.of();
 
     /**
-     * Stops a background round from writing further roots once the ledger has grown far beyond the round's target. A
-     * root covers the whole current ledger, so each table would then scan the new blocks separately. The round's first
-     * root is always allowed.
+     * Stops a background round from writing further table roots once the ledger has grown far beyond the point that the
+     * round aims for. A root must cover the whole current ledger. So each table that writes a root would have to scan
+     * the new blocks on its own, instead of in the next shared scan. The round's first root is always allowed.
      */
     private final class RootQuota {
         private final long roundEnd;
@@ -391,9 +394,10 @@ public final class TableProvers implements AutoCloseable {
     }
 
     /**
-     * Builds one page of the state proof for a query, waiting for a new root if necessary.
+     * Builds one page of the state proof for a query, waiting for a new root if necessary. If the runs turn out to be
+     * corrupt, they are discarded, and one retry rebuilds them.
      *
-     * @param beforeReading runs after that wait, and before the page's entries are loaded. It may run twice
+     * @param beforeReading runs after the wait for a root, and before the page's entries are loaded. It may run twice
      */
     public StateProof prove(StateQuestion question, int limit, Runnable beforeReading) throws IOException {
         long needed = blocksNeeded(question);
@@ -401,11 +405,7 @@ public final class TableProvers implements AutoCloseable {
         try {
             return prover.prove(question, limit, needed, beforeReading);
         } catch (CorruptRunException e) {
-            return prover.prove(
-                    question,
-                    limit,
-                    needed,
-                    beforeReading); // The corrupt runs were discarded, and the retry rebuilds them.
+            return prover.prove(question, limit, needed, beforeReading);
         }
     }
 

@@ -189,8 +189,8 @@ final class TailProver {
         Checkpoint count = signing.signCount(new EntryCount(
                 EntryCount.hashOf(prover.table()), confirmed.blocks(), published.blocks(), entries.size()));
         if (!keyOf(count).equals(keyOf(confirmation))) {
-            prover.forget(
-                    confirmed); // The signing key has changed, and verifiers reject a retired key for current state.
+            // The signing key has changed, and verifiers reject a retired key in a proof of the current state.
+            prover.forget(confirmed);
             return null;
         }
         List<Hash> path =

@@ -75,7 +75,8 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
     private final SequenceSet pending = new SequenceSet();
 
     /**
-     * The erasures of values that were erased before, which are invalid. Maps each one's sequence to that of the value.
+     * The erasures that are invalid because their value was erased before. Maps the sequence of each such erasure to
+     * the sequence of the value.
      */
     private final NavigableMap<Long, Long> repeated = new TreeMap<>();
 
@@ -185,9 +186,9 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
             if (erasure == null || erasure.sequence() < doneThrough) {
                 certain.add(failure);
             } else if (!erased.contains(target)) {
-                missing.add(
-                        target); // The index has a pending erasure for this value, so the rest of the scan must find it
-                // in the ledger.
+                // The index has a pending erasure for this value, so the rest of the scan must find that erasure in the
+                // ledger.
+                missing.add(target);
             }
         }
         repeated.forEach((sequence, target) -> certain.add(repeatedSomewhere(sequence, target)));

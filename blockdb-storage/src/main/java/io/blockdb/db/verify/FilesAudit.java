@@ -158,8 +158,8 @@ final class FilesAudit {
             version = Manifest.readUncached(fileSystem, directory.index());
             String stray = version == null ? anySstable() : null;
             if (stray != null) {
-                // Read it again: a concurrent writer may just have created the index. It writes the manifest before any
-                // SSTable, and replaces it atomically.
+                // Read the manifest again: a concurrent writer may just have created the index. A writer creates the
+                // manifest before any SSTable, and replaces it atomically.
                 version = Manifest.readUncached(fileSystem, directory.index());
             }
             if (version == null && stray != null) {
@@ -283,9 +283,10 @@ final class FilesAudit {
      *     unreadable
      */
     void checkKeys(Map<String, SystemTableHistory.Key> keys, boolean all) throws IOException {
+        // Without any key, the ledger has no block 0 yet. Creating that block will rename any key file that an
+        // interrupted attempt has left.
         if (keys.isEmpty() && all) {
-            return; // The ledger has no block 0 yet. Its creation will rename any key file that an interrupted attempt
-            // left.
+            return;
         }
         List<String> names = fileSystem.exists(directory.keys()) ? fileSystem.list(directory.keys()) : List.of();
         for (String name : names) {

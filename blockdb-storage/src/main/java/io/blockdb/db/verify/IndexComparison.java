@@ -42,8 +42,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class IndexComparison {
     /**
-     * Limits rereading of SSTables that span two key ranges. A range ends only where the files that it finishes are at
-     * least this many times as large as the data that the next range must read again.
+     * Limits how much is read twice because an SSTable spans two key ranges. A range may end only where the files that
+     * it completes are at least this many times as large as the data that the next range must read again.
      */
     private static final int REREAD_SHARE = 4;
 

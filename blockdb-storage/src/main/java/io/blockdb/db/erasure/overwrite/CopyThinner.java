@@ -100,8 +100,8 @@ public final class CopyThinner {
     }
 
     /**
-     * Resumes after an interrupted copy. That copy did not save how many erased bytes its last segments received, so
-     * this assumes the whole segment.
+     * Resumes after an interrupted copy. That copy did not save how many erased bytes its last two segments received.
+     * So each of them that has received any is assumed to be reclaimable in full, which gets it measured.
      */
     private void resume() throws IOException {
         resumed = true;
@@ -167,8 +167,9 @@ public final class CopyThinner {
         erasedInLast += number == lastSegment ? bytes : 0;
         try {
             if (received.add(number)) {
-                // Replace an unknown estimate with a known one, and save it. That marks the segment as having erased
-                // values, which the index cannot show until their erasures arrive.
+                // Replace an unknown estimate of the reclaimable space with a known one, and save it. A known estimate
+                // marks the segment as having erased values. The index cannot show that until the erasure entries
+                // arrive.
                 long hint = space.of(number);
                 space.add(number, bytes + (hint < ErasedSpace.UNKNOWN ? 0 : location.offset() - hint));
                 space.save();

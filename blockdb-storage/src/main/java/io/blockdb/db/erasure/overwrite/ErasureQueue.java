@@ -46,9 +46,10 @@ public final class ErasureQueue {
     private final SequenceSet unexplained = new SequenceSet();
 
     /**
-     * The first unpublished entry that arrived without its value and whose erasure has arrived since, or
-     * {@link SequenceSet#NONE}. The span from here to {@link #explainedTo} covers all such pairs of entries, and
-     * publishing must not stop inside it.
+     * The start of a range of sequences in which publishing must not stop, or {@link SequenceSet#NONE}. The range
+     * covers the unpublished entries that were copied without their value, together with their erasures, which have
+     * arrived since. It ends at {@link #explainedTo}. Stopping inside it could show readers such an entry without its
+     * erasure.
      */
     @GuardedBy("this")
     private long explainedFrom = SequenceSet.NONE;
@@ -139,8 +140,8 @@ public final class ErasureQueue {
             pending.add(sequence);
         }
         if (erasedSequence >= 0 && unexplained.remove(erasedSequence)) {
-            // This value was never on this disk, so it needs no overwriting. Only the newest such erasure stays
-            // pending, so that one step of the executor records them all as complete.
+            // This value was never on this disk, so it needs no overwriting. Of all erasures of such values, only the
+            // newest stays pending. Completing that one advances the manifest's watermark past all of them.
             if (explainedTo >= 0) {
                 pending.remove(explainedTo);
             }
@@ -162,8 +163,9 @@ public final class ErasureQueue {
 
     /**
      * Checks whether the entries below sequence {@code entries} may become visible, and if so, records that they do.
-     * They may not if they include an entry with a missing value, but not its erasure. A point between two such pairs
-     * of entries may be rejected too, but never the end of the applied entries once all erasures have arrived.
+     * They may not if they include an entry that was copied without its value, but not that entry's erasure. The check
+     * is conservative, and may also reject a safe point that has such entries on both sides. Once all erasures have
+     * arrived, it accepts the end of the applied entries.
      *
      * @return false if the entries must stay invisible, in which case nothing has changed
      */
@@ -283,7 +285,10 @@ public final class ErasureQueue {
         return any;
     }
 
-    /** Returns the sequences of the pending erasures that are visible to readers and not unresolvable, oldest first. */
+    /**
+     * Returns the sequences of up to {@code countMax} pending erasures that are visible to readers, oldest first. It
+     * skips the erasures whose value cannot be located because the ledger is corrupt.
+     */
     public synchronized long[] due(int countMax) {
         LongStream.Builder due = LongStream.builder();
         long visible = visible();
@@ -303,8 +308,8 @@ public final class ErasureQueue {
     }
 
     /**
-     * Marks erasures as overwritten and synced, except the unresolvable ones, and wakes their waiters. The caller
-     * updates the manifest afterwards.
+     * Records that the values of these erasures are overwritten and synced, and wakes the threads in {@link #await}. An
+     * erasure whose value could not be located stays pending. The caller updates the manifest afterwards.
      */
     void markCompleted(long[] erasures) {
         onOverwrite.forEach(Runnable::run);

@@ -422,7 +422,8 @@ public final class DatabaseRepair {
         LedgerPoint reached = version == null || !Objects.equals(id, version.ledgerId()) ? null : version.reached();
         for (String file : corrupt) {
             if (isInIndexSubdirectory(file)) {
-                // Delete it instead of quarantining it, because it may contain parts of values that are erased later.
+                // Delete the file's whole directory instead of quarantining it. It may contain parts of values, and a
+                // later erasure would not reach them in the quarantine.
                 String directory = file.substring(0, file.indexOf('/', INDEX.length()));
                 if (RunDirectories.isName(directory.substring(INDEX.length()))) {
                     RunDirectories.delete(fileSystem, root.resolve(directory));

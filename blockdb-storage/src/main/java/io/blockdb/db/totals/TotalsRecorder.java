@@ -50,8 +50,8 @@ public final class TotalsRecorder {
     private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /**
-     * For how long recorded totals are treated as current, in microseconds. They also stop being current once more than
-     * {@link #PRESENT_ENTRIES_MAX} entries follow their blocks.
+     * For how long a table's recorded totals are treated as current, in microseconds. They also stop being current once
+     * the ledger has more than {@link #PRESENT_ENTRIES_MAX} entries after the blocks that they cover.
      */
     private static final long PRESENT_MICROS = TimeUnit.MINUTES.toMicros(1);
 
@@ -98,9 +98,10 @@ public final class TotalsRecorder {
     }
 
     /**
-     * Returns the block count at which a query without an end time ends. Recording totals itself appends blocks. If
-     * only such recent blocks follow the table's newest totals, they are excluded, or every repetition of the query
-     * would need new totals.
+     * Returns the block count at which a query without an end time ends. That is normally the end of the ledger. But
+     * recording totals appends blocks itself, so every repetition of a query would need new totals. Therefore, if the
+     * table's newest totals are followed only by a few recent entries that record totals, the query ends where those
+     * totals do.
      */
     public long present(TableName table) throws IOException {
         var head = state.published();
@@ -120,9 +121,10 @@ public final class TotalsRecorder {
     }
 
     /**
-     * Finds or writes totals which show that a table has been idle up to the ledger's newest block. They end just
-     * before that block, so that its timestamp dates the proof. If they included it, the totals' own block would date
-     * the proof, and an outdated copy of the ledger would show today's date.
+     * Finds or writes totals which show that a table has had no entry up to the ledger's newest block. The totals end
+     * just before that block, because a proof takes its date from the block that follows them. If they included the
+     * newest block, the date would come from the block that stores them, which is written now. An outdated copy of the
+     * ledger could then prove idleness until today.
      *
      * @param known a block count; the table has no entry in the blocks from this height up to {@code end} (exclusive)
      * @param admin whether the caller is an administrator, and so exempt from the rate limit
@@ -135,8 +137,8 @@ public final class TotalsRecorder {
         if (newest.height() <= recorded) {
             return recorded;
         }
-        // Readers who save evidence for one record after another must not use up the tokens that the proof of a period
-        // needs.
+        // These totals are optional, so a non-admin may spend only half of the rate limit on them. Otherwise saving
+        // evidence for many records could use up the tokens that the proof of a period needs.
         boolean recent = recorded > known && newest.timestamp() - timeOf(recorded) < PRESENT_MICROS;
         if (!admin && (recent || hasSpentHalfOfBurst(table))) {
             return recorded;

@@ -29,13 +29,16 @@ final class RootsAudit {
     private final Deque<RootClaim> claims = new ArrayDeque<>();
     private final MerkleTree tree;
     private final @Nullable TreeAudit files;
-    /** The failure that each mismatching claim has caused. It is withdrawn if the claim turns out to be forged. */
+    /**
+     * The failure that each mismatching checkpoint has caused. The failure is withdrawn if the checkpoint turns out to
+     * be forged.
+     */
     private final IdentityHashMap<RootClaim, Failure> failureByClaim = new IdentityHashMap<>();
 
     /** Whether the hashes of all blocks so far are known, so that the tree's root can be computed. */
     private boolean allHashesKnown;
 
-    /** The size of the largest tree that has matched a claim, in blocks. */
+    /** The block count of the largest checkpoint whose root has matched the ledger so far. */
     private long matchedSize;
 
     /**
@@ -196,7 +199,8 @@ final class RootsAudit {
     }
 
     /**
-     * Reports the claims that were not compared, and finishes the check of the tree's files.
+     * Reports the checkpoints that were not compared with the ledger, and finishes the check of the stored Merkle
+     * tree's files.
      *
      * @param blocks the number of blocks in the ledger
      * @param file the file in which the ledger ends

@@ -117,7 +117,7 @@ final class ScrubFile {
     void write(AuditState state) throws IOException {
         deleteIfExists(temporary);
         Chunks chunks = new Chunks();
-        // Only the owner may read the file, because anyone with the hash key could forge an index with matching sums.
+        // Let no other user read the file, because anyone with its hash key could forge an index with matching sums.
         try (WritableFile file = files.createPrivate(temporary)) {
             chunks.write(file, head(state));
             for (SequenceSet set : sets(state)) {

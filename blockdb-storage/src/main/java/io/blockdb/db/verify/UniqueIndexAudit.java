@@ -83,8 +83,8 @@ public final class UniqueIndexAudit {
             last++;
         }
         IndexHit hit = keys.get(table, key, last);
-        // Expiry was decided at the time of the proposal, which the ledger does not store. The block's timestamp is
-        // never earlier, so it causes no false alarm.
+        // The write checked expiry against the proposal's time, which the ledger does not store. The block's timestamp
+        // is never earlier, so a key that had expired then also counts as expired here.
         return hit != null
                 && hit.sequence() == sequence
                 && !keys.decode(table, key, hit).hides(block.header().timestamp());

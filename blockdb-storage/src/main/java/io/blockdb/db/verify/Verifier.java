@@ -173,7 +173,8 @@ public final class Verifier {
         LedgerPoint recorded = files.recordedHead();
         IndexVersion manifest = files.manifest(id);
         while (live == null && manifest != null && !tables.hold(manifest)) {
-            // A missing SSTable may have been deleted by another process, which then has written a newer manifest.
+            // An SSTable is missing. If another process has deleted it, that process has first written a newer
+            // manifest.
             IndexVersion newer = files.manifest(id);
             if (newer == null || newer.number() == manifest.number()) {
                 break;
@@ -500,9 +501,8 @@ public final class Verifier {
             Failure unnamed = new Failure(
                     "index/", 0, -1, "index and ledger differ near sequence " + sums.begin(differing.get(0)));
             if (round != null) {
-                round.found(List.of(
-                        unnamed)); // Report the mismatch now, because identifying the entries rereads the index and
-                // takes long.
+                // Report the mismatch now, because identifying the entries rereads the index and takes long.
+                round.found(List.of(unnamed));
             }
             try {
                 new IndexDifferences(index, ledger, scope, new EntryHash(state.hashKey), findings).name(differing);

@@ -75,9 +75,9 @@ record AwsSettings(Map<String, String> options, Map<String, String> variables, P
     }
 
     /**
-     * Returns the endpoint given by the URL or the environment, or empty to let the SDK choose. Throws if the profile
-     * refers to a {@code services} section that does not exist, because the SDK would ignore that and send the data to
-     * Amazon.
+     * Returns the endpoint given by the URL or the environment, or empty to let the SDK choose. Throws if neither gives
+     * one and the profile refers to a missing {@code services} section, because the SDK would ignore that mistake and
+     * send the data to Amazon.
      */
     Optional<URI> endpoint() {
         Optional<String> given =

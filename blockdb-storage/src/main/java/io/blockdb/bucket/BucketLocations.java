@@ -7,8 +7,8 @@ import java.nio.file.Path;
 
 /**
  * Decides whether two locations denote the same bucket, so that an operator is never advised to delete a backup that is
- * in use under another name. A location is the result of {@link Bucket#location}, or of {@link Bucket#url}, which
- * releases up to 0.6.0 store instead.
+ * in use under another name. A location is the result of {@link Bucket#location}. Releases up to 0.6.0 store
+ * {@link Bucket#url} instead, so that is accepted too.
  *
  * <p>Thread-safe. Comparing two different paths accesses the file system.
  */
@@ -67,8 +67,8 @@ public final class BucketLocations {
     }
 
     /**
-     * Returns whether {@code inner} may lie inside {@code outer}, so that deleting everything at {@code outer} would
-     * delete its objects too.
+     * Returns whether the location {@code inner} may lie inside {@code outer}, so that deleting everything at
+     * {@code outer} would also delete the objects at {@code inner}.
      */
     public static boolean mayContain(String outer, String inner) {
         if (Buckets.isUrl(outer) || Buckets.isUrl(inner)) {

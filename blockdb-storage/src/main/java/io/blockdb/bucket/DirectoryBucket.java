@@ -57,8 +57,8 @@ final class DirectoryBucket implements Bucket {
     }
 
     /**
-     * Runs file operations, and then the guard. If the guard fails, its exception replaces their result or exception,
-     * which an unmount makes meaningless.
+     * Runs file operations, and then the guard that detects an unmounted disk. If the guard throws, its exception
+     * replaces the outcome of the operations, which is meaningless after an unmount.
      */
     private <T extends @Nullable Object> T guarded(FileOperations<T> operations) throws IOException {
         T result;
@@ -140,7 +140,8 @@ final class DirectoryBucket implements Bucket {
         try {
             try (WritableFile out = files.create(unfinished)) {
                 // If the disk was unmounted before this check, the temporary file is in the mount point, and stays
-                // empty. If it is unmounted later, the link below fails, because the mount point lacks this file.
+                // empty. If the disk is unmounted later, the link below fails, because the mount point lacks the
+                // temporary file.
                 guard.check();
                 out.write(0, content, 0, content.length);
                 out.sync();
@@ -278,8 +279,8 @@ final class DirectoryBucket implements Bucket {
     }
 
     /**
-     * Deletes objects, and all temporary files of interrupted writes in the same directories, because those may have
-     * the same content.
+     * Deletes objects. Also deletes all temporary files of interrupted writes in the same directories, because such a
+     * file may have a deleted object's content.
      */
     private void deleteFiles(List<String> names) throws IOException {
         Set<Path> named = new TreeSet<>();

@@ -56,8 +56,8 @@ final class S3Bucket implements Bucket {
     private static final Set<String> ABSENT = Set.of("NoSuchKey", "NoSuchVersion");
 
     /**
-     * The IAM actions needed to delete. Every delete specifies a version, for which Amazon's API reference requires
-     * both.
+     * The IAM actions needed to delete. Every delete specifies a version, and Amazon's API reference then requires both
+     * actions.
      */
     private static final String DELETE_PERMISSIONS = "s3:DeleteObject and s3:DeleteObjectVersion";
 
@@ -252,8 +252,8 @@ final class S3Bucket implements Bucket {
                 .startAfter(after.isEmpty() ? null : key(after));
         List<String> names = new ArrayList<>();
         for (int pages = 0; pages < PAGES_MAX; pages++) {
-            // Request one extra name: in a versioned bucket, SeaweedFS also returns the name after which it should
-            // start.
+            // Request one extra name, because in a versioned bucket, SeaweedFS wrongly includes the start-after name in
+            // the listing.
             request.maxKeys(Math.min(PAGE - 1, limit - names.size()) + 1);
             ListObjectsV2Response page = page(
                     "s3:ListBucket",
@@ -372,8 +372,8 @@ final class S3Bucket implements Bucket {
 
     /**
      * Requests one page of a listing, and repeats the request with URL-encoded names if the response is invalid XML.
-     * Names can contain characters that XML cannot, but servers differ in how they encode them, so encoding is only the
-     * fallback.
+     * Names can contain characters that XML forbids. URL encoding is only the fallback, because servers implement it
+     * differently.
      */
     private <T> T page(String permission, BiFunction<S3Client, @Nullable EncodingType, T> request) throws IOException {
         try {

@@ -106,8 +106,8 @@ final class S3Connection {
     }
 
     /**
-     * Builds the S3 client. It avoids the newer checksums, chunked bodies and, with a custom endpoint, a host name per
-     * bucket, because many stores other than Amazon's lack them.
+     * Builds the S3 client. It avoids features that many stores other than Amazon's lack: the newer checksums, chunked
+     * bodies and, with a custom endpoint, a host name per bucket.
      */
     private S3Client build(AwsSettings settings, AwsCredentialsProvider credentials) throws IOException {
         S3EndpointProvider endpoints = S3EndpointProvider.defaultProvider();
@@ -137,7 +137,7 @@ final class S3Connection {
 
     /**
      * Limits the size of XML responses, and checks their root element. The SDK itself would read a document of any
-     * size, and would treat one of another kind as an empty listing.
+     * size, and would treat a document with another root element as an empty listing.
      */
     private static final class DocumentCheck implements ExecutionInterceptor {
         private static final Map<Class<?>, String> ROOTS = Map.of(

@@ -31,9 +31,10 @@ record BackupAddress(@Nullable Bucket bucket) {
     }
 
     /**
-     * Returns whether a stored URL, with the canonical location that it had when it was stored, denotes this backup.
-     * The same path matches even if it is a symbolic link that now leads elsewhere, because treating it as a new backup
-     * would discard what is known about the old one.
+     * Returns whether a stored URL denotes this backup. An equal path matches even if it is a symbolic link that now
+     * leads elsewhere, because treating it as a new backup would discard what is known about the old backup.
+     *
+     * @param storedLocation the canonical location that the URL had when it was stored
      */
     boolean matches(String storedUrl, String storedLocation) {
         if (!Buckets.isUrl(url()) && BucketLocations.areSame(storedUrl, url())) {

@@ -14,8 +14,8 @@ import java.util.Locale;
 
 /**
  * The reason why a server must not write to a continuous backup. It is stored in the data directory's file
- * {@code BACKUP_CONFLICT}, so that it still applies at a start at which the backup is unreadable. The file has a line
- * for each component, and then one with the backup's canonical location if that differs from its URL.
+ * {@code BACKUP_CONFLICT}, so that it still applies if the backup is unreadable at the next start. The file has a line
+ * for each record component. A further line has the backup's canonical location, if that differs from the URL.
  */
 record BackupConflict(Kind kind, String url, String reason) {
     private static final int LENGTH_MAX = 64 << 10;
@@ -101,7 +101,8 @@ record BackupConflict(Kind kind, String url, String reason) {
      */
     void writeTo(FileSystem files, Path directory, BackupAddress address) throws IOException {
         if (kind != Kind.NONE) {
-            // Do not resolve a directory path here, because its disk may hang. It is resolved when the file is read.
+            // Do not resolve a directory path here, because its disk may hang. The path is resolved when the file is
+            // read.
             String resolved = Buckets.isUrl(url) ? address.location() : url;
             byte[] bytes = (resolved.equals(url) ? text() : text() + LOCATION_LINE + resolved + "\n").getBytes(UTF_8);
             files.createDirectories(directory);

@@ -29,7 +29,10 @@ record BackupDecision(Action action, String reason) {
         REFUSE
     }
 
-    /** The history of a data directory with the configured backup. */
+    /**
+     * Whether a data directory has used the configured backup before, which determines how strictly the two are
+     * compared.
+     */
     enum Standing {
         /** The directory has no database. */
         EMPTY,
@@ -77,7 +80,8 @@ record BackupDecision(Action action, String reason) {
             return ofDifferent(standing, earlier, different);
         }
         if (standing == Standing.EMPTY && found == Plain.UNRELATED) {
-            // A new database could never write to a backup that exists, so that backup shows that a ledger is missing.
+            // A new database could never write to an existing backup. So the existing backup shows that this
+            // directory's ledger is missing.
             return new BackupDecision(Action.REFUSE, missingDatabase(directory, url));
         }
         if (found != Plain.MATCHING && isRefusal(earlier)) {
@@ -99,8 +103,8 @@ record BackupDecision(Action action, String reason) {
         boolean harmless = fork && difference.protections().isEmpty();
         boolean mayStart = switch (found.loss()) {
             case RESTORED_LATER -> false;
-            // Unless the fork is harmless, an earlier rejection stays in effect: neither a loss recorded after it, nor
-            // a backup that has grown past the time of a restore, removes its cause.
+            // An earlier rejection stays in effect unless the fork is harmless. Its cause remains even if a data loss
+            // was recorded afterwards, or the backup has grown past the time of a restore.
             case RECOVERED, TAKEN_OVER -> harmless || !isRefusal(earlier);
             case NONE -> harmless;
         };

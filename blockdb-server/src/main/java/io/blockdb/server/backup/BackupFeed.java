@@ -63,8 +63,9 @@ record BackupFeed(List<BackupShard> shards, BackupSource.Cuts cuts, Task<BreakLi
     }
 
     /**
-     * Waits until the node's database has applied all committed blocks, and returns it. Throws if it is read-only after
-     * a failure. A lagging or corrupt ledger lacks blocks and erasures, and would look like a different history.
+     * Waits until the node's database has applied all committed blocks, and returns the database. Throws if the
+     * database is read-only after a failure. A lagging or corrupt ledger lacks blocks and erasures, and would look like
+     * a different history.
      */
     private static BlockDb current(Node node) throws UnavailableException {
         try {

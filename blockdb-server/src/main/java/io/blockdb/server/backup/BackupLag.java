@@ -23,7 +23,7 @@ final class BackupLag {
     private final Environment.Clock clock;
     private final BackupStatusFile file;
 
-    /** The backup has all writes that were acknowledged before this time of the monotonic clock. */
+    /** The time of the monotonic clock, in nanoseconds, before which all acknowledged writes are in the backup. */
     private volatile long completeNanos;
 
     /**
@@ -70,6 +70,8 @@ final class BackupLag {
     /**
      * Assumes that the backup lacks everything since the timestamp of the ledger's first block, unless a better bound
      * is known.
+     *
+     * @param micros that timestamp, in microseconds since the epoch
      */
     synchronized void recordFirstBlock(long micros) {
         if (assumed) {

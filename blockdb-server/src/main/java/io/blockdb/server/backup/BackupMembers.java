@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class BackupMembers {
     /**
-     * The prefix of this class's requests. A member of release 0.2.0 to 0.5.0 echoes every request with this prefix,
-     * which shows that it supports pack files but not lease tokens.
+     * The prefix of this class's requests. A member of release 0.2.0 to 0.5.0 echoes every request that has this
+     * prefix. An echoed token exchange thus shows that the member supports pack files, but not lease tokens.
      */
     private static final String TOPIC = "backup-packs?";
 
@@ -44,8 +44,8 @@ final class BackupMembers {
     private static final String STOPPING = " stopping";
 
     /**
-     * In a response, precedes the member's backup lag in milliseconds, which is empty if it has no backup. Release
-     * 0.6.0 omits and ignores this field.
+     * In a response, precedes the member's backup lag in milliseconds. The number is absent if the member has no
+     * backup. Release 0.6.0 omits and ignores this field.
      */
     private static final String LAG = " lag=";
 
@@ -64,7 +64,7 @@ final class BackupMembers {
 
     private final String token = UUID.randomUUID().toString();
 
-    /** The tokens of the processes that this one has heard from, least recently heard first. */
+    /** The lease tokens of other processes that this process has received, least recently received first. */
     @GuardedBy("this")
     private final Set<String> knownTokens = new LinkedHashSet<>();
 
@@ -73,7 +73,10 @@ final class BackupMembers {
 
     private volatile boolean stopping;
 
-    /** The id of the leader at the last exchange, if its release does not report its lag; otherwise empty. */
+    /**
+     * The id of the member that was leader at the last token exchange, if its release does not report the backup lag;
+     * otherwise empty.
+     */
     private volatile String leaderWithoutLag = "";
 
     BackupMembers(Node node, boolean clustered, Environment.Clock clock, @Nullable BackupLag lag) {
@@ -141,8 +144,8 @@ final class BackupMembers {
     }
 
     /**
-     * Returns whether a lease token belongs to a process of this cluster, which is the case if this or another running
-     * member has heard it.
+     * Returns whether a lease token belongs to a process of this cluster. That is the case if this member, or another
+     * running member, has received the token in an exchange.
      */
     boolean inherits(String other) {
         if (!knows(other) && exchange(other).stream().anyMatch(response -> response.contains(KNOWN))) {
@@ -165,7 +168,8 @@ final class BackupMembers {
     }
 
     /**
-     * Marks this member as stopping in its responses, so that the others no longer count on it to inherit the lease.
+     * Marks this member as stopping in its responses, so that the other members no longer count on it to inherit the
+     * lease.
      */
     void announceStop() {
         stopping = true;
@@ -173,8 +177,8 @@ final class BackupMembers {
 
     /**
      * Returns whether this server should release the lease as it stops. A cluster keeps the lease while a majority
-     * keeps running, because a clone could take a free lease during the election. If any member runs a release without
-     * tokens, each leader releases the lease, as that release does.
+     * keeps running, because a clone could take a free lease during the election. If any member runs an older version
+     * without lease tokens, a stopping leader always releases the lease, as that version does.
      */
     boolean releasesAtStop(boolean leader) {
         List<String> responses = exchange(token);

@@ -41,7 +41,10 @@ final class BackupShutdown {
      */
     private static final String HANDOVER_TOPIC = "backup-handover?";
 
-    /** How long a stopping member waits for the leader's upload before it tries a handover, and then its own upload. */
+    /**
+     * How long a stopping member waits for the leader's upload. After that, it asks another member to take over the
+     * final upload, and failing that uploads by itself.
+     */
     private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(3);
 
     /**
@@ -65,8 +68,8 @@ final class BackupShutdown {
     private final boolean inheritedDebt;
 
     /**
-     * By shard: the number of blocks that the backup must have before this server exits with 0. Empty if nothing is
-     * owed yet.
+     * By shard: the number of blocks that the backup must have before this server exits with code 0. Empty until the
+     * shutdown begins, or another member hands its final upload over.
      */
     private volatile List<Long> owed = List.of();
 
@@ -80,7 +83,10 @@ final class BackupShutdown {
         RUNNING,
         /** The leader is expected to upload the owed blocks, whether it is this server or another one. */
         AWAITING_LEADER,
-        /** No member has accepted the handover, so this server uploads even if it is not the leader. */
+        /**
+         * No other member has agreed to take over the final upload, so this server uploads even if it is not the
+         * leader.
+         */
         UPLOADING_ITSELF,
         /**
          * The backup has the owed blocks. Pending erasures and the release of the lease remain, but the next start can
@@ -193,7 +199,7 @@ final class BackupShutdown {
     }
 
     private synchronized boolean hasEnded() {
-        // A cluster member fails only after it has tried the handover.
+        // A cluster member fails only after it has asked another member to take over the final upload.
         if (isOverdue() && (phase == Phase.UPLOADING_ITSELF || (phase == Phase.AWAITING_LEADER && !clustered))) {
             phase = Phase.FAILED;
         } else if (isOverdue() && phase == Phase.CLEANING_UP) {

@@ -43,8 +43,8 @@ public final class BackupState {
     private volatile boolean matched;
 
     /**
-     * Whether a backup is expected but not yet compared with the database, so that it may contain a legal hold that the
-     * database lacks.
+     * Whether a backup is expected, but has not been compared with the database yet. Until then, the backup may contain
+     * a legal hold that the database lacks.
      */
     private volatile boolean uncompared;
 
@@ -57,8 +57,8 @@ public final class BackupState {
     private volatile boolean divergedAtStart;
 
     /**
-     * Whether the conflict file is yet to be written by this process, and so may still describe a conflict with another
-     * URL.
+     * Whether this process has not written the conflict file yet. Until then, the file may still describe a conflict
+     * with another URL.
      */
     private boolean fileOutdated = true;
 
@@ -85,8 +85,8 @@ public final class BackupState {
     }
 
     /**
-     * Reads the recorded conflict. First migrates a rejected start that release 0.5.0 has recorded in
-     * {@code BACKUP_WRITER}, dropping that release's advice to restore.
+     * Reads the recorded conflict. Release 0.5.0 records a rejected start in the file {@code BACKUP_WRITER} instead.
+     * Such a record is first moved to the conflict file, without that release's advice to restore.
      */
     private BackupConflict readConflict() throws IOException {
         BackupWriterFile file = writerFile();
@@ -152,8 +152,8 @@ public final class BackupState {
 
     /**
      * Returns why background erasure must pause, or null if it may run. An empty string means a short, normal pause
-     * that health checks do not report. Erasure is irreversible, and the backup may contain a legal hold that forbids
-     * it.
+     * that health checks do not report. The pause exists because erasure is irreversible, and the backup may contain a
+     * legal hold that the database lacks.
      */
     public @Nullable String whyErasurePauses() {
         if (conflict.kind() == Kind.DIVERGED || conflict.kind() == Kind.REFUSED) {
@@ -220,8 +220,8 @@ public final class BackupState {
     }
 
     /**
-     * Records that this server or its cluster writes the backup, which clears any conflict and the saved wait for the
-     * lease.
+     * Records that this server or its cluster writes the backup. Clears any conflict, and the saved observation of
+     * another writer's lease.
      */
     synchronized void recordUpload() {
         recordMatch();

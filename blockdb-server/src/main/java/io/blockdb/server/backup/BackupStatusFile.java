@@ -20,10 +20,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The file {@code BACKUP_STATUS}, in which a server process records three facts about the continuous backup for the
- * next process: up to when the backup was complete, whether the final upload is still owed, and how long another
- * process's lease has been observed. A failure to write the file is only logged. An outdated file errs on the safe
- * side, except that it may not show an owed upload until this process's first successful write. A corrupt file is
- * treated as left by a crash, with an unknown lag.
+ * next process: up to when the backup was complete, whether the final upload at shutdown is still outstanding, and how
+ * long another process's lease has been observed.
+ *
+ * <p>A failure to write the file is only logged. An outdated file errs on the safe side, with one exception: until this
+ * process's first successful write, the file may not show an outstanding upload. A corrupt file is treated as left by a
+ * crash, with an unknown lag.
  *
  * <p>Thread-safe.
  */
@@ -155,9 +157,9 @@ final class BackupStatusFile {
 
     /**
      * Returns the saved lease observation, aged by a lower bound of the time since it was saved, or null if there is
-     * none. Neither clock alone gives such a bound: the wall clock may have been stepped, and the monotonic clock is
-     * comparable between processes only until the next boot. If the two agree, neither has happened. Otherwise only
-     * this process's uptime counts.
+     * none. Neither clock alone gives such a bound: the wall clock may have been stepped, and a reboot resets the
+     * monotonic clock. If both clocks show the same elapsed time, neither has happened. Otherwise only this process's
+     * uptime counts.
      */
     synchronized @Nullable LeaseObservation leaseObservation() {
         if (lease == null) {

@@ -42,9 +42,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the continuous backup while this node is the leader. Uploads, maintenance and lease renewal each have a thread.
- * It reads from the ledgers and keeps no queue, so a failing bucket neither delays writes nor consumes space. A
- * follower reads the bucket only to see whether the backup exists and how far erasures have got, unless it must upload
- * as it stops.
+ * Uploads read from the ledgers and need no queue, so a failing bucket neither delays writes nor consumes space. A
+ * follower reads the bucket only to see whether the backup exists and how far erasures have got, unless the follower
+ * must upload as it stops.
  *
  * <p>Thread-safe.
  */
@@ -75,8 +75,8 @@ public final class BackupTask implements AutoCloseable {
     private final Duration interval;
 
     /**
-     * The interval at which the background tasks look for work. It is shorter for a short object lock, whose objects
-     * must be renewed or packed sooner.
+     * The interval at which the background tasks look for work. It is shorter if the object locks are short, because
+     * the objects must then be locked again or packed sooner.
      */
     private final Duration period;
 
@@ -105,7 +105,7 @@ public final class BackupTask implements AutoCloseable {
 
     /**
      * The background task that removes erased values. It shares the maintenance thread with {@link #locking} and
-     * {@link #packing}, but they are separate tasks, so that one that keeps failing does not block the others.
+     * {@link #packing}. They are separate tasks, so that a task that keeps failing does not block the others.
      */
     private final Duty erasing;
 
@@ -250,7 +250,7 @@ public final class BackupTask implements AutoCloseable {
     }
 
     /**
-     * Reads the backup's encryption keys. The file was checked at startup, and if it has become unreadable since, the
+     * Reads the backup's encryption keys. The key file was checked at startup. If it has become unreadable since, the
      * backup is stopped.
      */
     private BackupEncryption readKeys(ServerConfig config) {
@@ -313,8 +313,8 @@ public final class BackupTask implements AutoCloseable {
     }
 
     /**
-     * Returns whether erasures cannot reach the backup because this leader uploads no blocks. An erasure is found only
-     * when its block is uploaded, so the number of pending ones is then unknown.
+     * Returns whether erasures cannot reach the backup because this leader uploads no blocks. An erasure entry is found
+     * only when its block is uploaded, so the number of pending erasures is then unknown.
      */
     private boolean blocksErasures() {
         return uploader.leads() && (hasStopped() || isWaiting() || copying.keepsFailing());
@@ -408,8 +408,8 @@ public final class BackupTask implements AutoCloseable {
     }
 
     /**
-     * Returns a future that completes with the reason if the server must exit, for example because its data directory
-     * was restored or rolled back, and the backup is ahead of it.
+     * Returns a future that completes with the reason if the server must exit. That happens, for example, if the data
+     * directory was restored or rolled back, and the backup is ahead of the database.
      */
     public CompletableFuture<IOException> refusal() {
         return startCheck.refusal();
@@ -560,8 +560,8 @@ public final class BackupTask implements AutoCloseable {
     }
 
     /**
-     * Exchanges lease tokens and the conflict with the other members and, on the leader, renews the lease. Runs on its
-     * own thread, so that a slow upload or a long interval does not let the lease expire.
+     * Exchanges lease tokens with the other members. The leader also sends them any {@link BackupConflict}, and renews
+     * the lease. Runs on its own thread, so that a slow upload or a long interval does not let the lease expire.
      */
     private StepResult keepLease() throws IOException {
         ContinuousBackup writer = Objects.requireNonNull(backup);
@@ -570,8 +570,8 @@ public final class BackupTask implements AutoCloseable {
         }
         members.exchangeTokens();
         state.lag().saveIfDue();
-        // A leader of an older release never reports a successful comparison. It stops this member if the backup is
-        // ahead.
+        // Do not wait for the comparison with the backup, because a leader of an older release never reports that it
+        // has succeeded. That leader stops this member if the backup is ahead.
         if (members.runsOlderRelease(node.leaderId())) {
             state.endUncompared();
         }

@@ -189,9 +189,9 @@ final class BackupUploader {
     }
 
     /**
-     * Uploads from this member's own replicas, without a leader or a quorum. That is safe because the writer only
-     * extends a backup whose history matches its source, and conditional writes fence it from a leader that uploads
-     * concurrently.
+     * Uploads from this member's own replicas, without a leader or a quorum. That is safe because the writer extends a
+     * backup only if the backup's history matches these replicas, and conditional writes fence this member from a
+     * leader that uploads concurrently.
      *
      * @return whether the backup now has a restore point for the snapshot
      */
@@ -209,8 +209,8 @@ final class BackupUploader {
 
     /**
      * Runs a follower's round. If a caller is waiting, reads the erasure progress from the bucket. Otherwise probes the
-     * bucket until it has seen the backup once, so that it can later detect a missing backup, and detects a missing key
-     * before it becomes leader.
+     * bucket until this member has seen the backup once. The member can then detect later that the backup is missing,
+     * and it notices a missing encryption key before becoming leader.
      */
     private void follow(ContinuousBackup writer, boolean awaited) throws IOException {
         if (awaited) {
@@ -246,8 +246,8 @@ final class BackupUploader {
     }
 
     /**
-     * Passes a rejection from the maintenance thread to the upload thread. The next round compares with the backup
-     * before it gives up, because a disk may only be unmounted.
+     * Passes a rejection from the maintenance thread to the upload thread. The next round compares the database with
+     * the backup before giving up, because the backup's disk may merely be unmounted.
      */
     void report(BackupRefusedException rejection) {
         maintenanceRejection.set(rejection);

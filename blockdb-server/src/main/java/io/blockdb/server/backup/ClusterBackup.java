@@ -55,8 +55,8 @@ public final class ClusterBackup {
     }
 
     /**
-     * Takes a consistent cross-shard snapshot. A new replica serves shortly before it has a signing key, so this first
-     * waits up to five seconds for such keys, so that any replica can sign the snapshot.
+     * Takes a consistent cross-shard snapshot. A new replica begins to serve shortly before it has a signing key. This
+     * method first waits up to five seconds for such keys, so that any replica can sign the snapshot.
      */
     private List<Long> cut() throws IOException {
         long begin = System.nanoTime();

@@ -62,8 +62,8 @@ record FinalUpload(
      */
     private boolean upload() throws IOException {
         boolean leader = uploader.updateRole(writer);
-        // Check the quorum first, because a leader that has just lost it would block in a linearizable read until the
-        // timeout.
+        // Check the quorum first, because a leader that has just lost its quorum would block in a linearizable read
+        // until the timeout.
         if (leader && members.hasQuorum()) {
             try {
                 return uploader.round(writer, true).equals(StepResult.DONE) && confirmUpload();

@@ -102,8 +102,8 @@ public final class FirstStartCheck {
     }
 
     /**
-     * Checks a cluster member's directory before it is opened, but only if it has recorded that the cluster must not
-     * start. Without this check, the member would serve until a leader has compared again. Other members are not
+     * Checks a cluster member's directory before it is opened, but only if the directory records that the cluster must
+     * not start. Without this check, the member would serve until a leader has compared again. Other members are not
      * checked, because they get missing blocks from the cluster.
      */
     public void checkMember(Options options) throws BackupRefusedException {
@@ -149,8 +149,8 @@ public final class FirstStartCheck {
         if (shard == 0 && empty) {
             checkNewDatabase(Kind.REFUSED_AS_FOUNDER);
         } else if (bucket != null && !empty && standing != Standing.CONTINUED) {
-            // A directory that has used the backup before is left to the leader's comparison, because a cluster
-            // recovery records its data loss only after this check.
+            // If the directory has used the backup before, only the leader compares later. A cluster recovery records
+            // its data loss only after this check, which would therefore reject it.
             decide(Standing.NEW, compare(bucket, shard, database), Kind.REFUSED_AS_FOUNDER);
         }
     }
@@ -218,8 +218,8 @@ public final class FirstStartCheck {
     }
 
     /**
-     * Merges the continuous backup's list of snapshot backups into the data directory's. If the operator switches to a
-     * new URL, nothing would read that list again.
+     * Merges the continuous backup's list of snapshot backups into the data directory's list. That must happen now,
+     * because nothing reads the old backup's list once the operator switches to a new URL.
      */
     private void mergeCopies(CopyList copies, BlockDb database) {
         try {

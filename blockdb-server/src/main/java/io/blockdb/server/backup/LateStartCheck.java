@@ -21,24 +21,24 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares a running database with its continuous backup, and carries out the {@link BackupDecision} on all members. It
- * also covers the cases in which {@link FirstStartCheck} could not compare.
+ * Compares a running database with its continuous backup, and carries out the {@link BackupDecision} on all members.
+ * This check also covers the cases in which {@link FirstStartCheck} could not compare.
  *
- * <p>Only the leader compares, and it reads what the cluster has committed. So no member stops if any member has
- * contributed the backup's blocks.
+ * <p>Only the leader compares, and it reads what the cluster has committed. So a member that lacks blocks of the backup
+ * does not stop, as long as the cluster has those blocks.
  *
  * <p>{@link #compare} is confined to the upload thread. Any thread may call the other methods.
  */
 final class LateStartCheck {
     /**
-     * The prefix of a request that makes a member exit, followed by the reason. Releases before 0.5.0 fail to parse
-     * this request, and {@link #AHEAD_TOPIC}.
+     * The prefix of a request that makes a member exit, followed by the reason. Releases before 0.5.0 can parse neither
+     * this request nor {@link #AHEAD_TOPIC}.
      */
     private static final String STOP_TOPIC = "backup-stop?";
 
     /**
-     * A request for whether the backup is ahead of the database. The response repeats it, followed by the member's
-     * message about that, if any.
+     * The request that asks a member whether the backup is ahead of the database. The response repeats the request,
+     * followed by the member's message if the backup is ahead.
      */
     private static final String AHEAD_TOPIC = "backup-ahead?";
 
@@ -55,8 +55,8 @@ final class LateStartCheck {
     private static final String EXPECTED_TOPIC = "backup-expected?";
 
     /**
-     * How many comparisons may fail to read the differing blocks before the incomplete result is used. One failed
-     * request must not stop a cluster whose fork may be harmless.
+     * How many comparisons may fail to read the differing blocks before the incomplete result is used. Such a result
+     * can stop the cluster although its fork is harmless, so a single failed request must not be enough.
      */
     private static final int ATTEMPTS = 3;
 
@@ -201,7 +201,7 @@ final class LateStartCheck {
      * Sends the leader's conflict to the other members, because they erase values in the shards that they lead, and may
      * become leader.
      *
-     * @param uploads whether this server is uploading. Only then is the absence of a conflict sent
+     * @param uploads whether this server is uploading. Only an uploading server also reports that there is no conflict
      */
     void tellMembers(boolean uploads) {
         BackupConflict conflict = state.conflict();

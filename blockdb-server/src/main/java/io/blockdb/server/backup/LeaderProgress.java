@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Reports how many blocks the continuous backup has, on any member. The leader of shard 0 writes the backup, so other
- * members query it in the background, and return its last response.
+ * members query that leader in the background, and return its last response.
  *
  * <p>Thread-safe.
  */

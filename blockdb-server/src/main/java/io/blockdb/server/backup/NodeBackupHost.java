@@ -77,8 +77,8 @@ final class NodeBackupHost implements BackupHost {
     }
 
     /**
-     * Returns the name under which the lease is held. It differs for a restored copy, because a restored cluster has
-     * another generation, and a restored directory another id.
+     * Returns the name under which the lease is held. A restored copy of the database has a different name, because a
+     * restored cluster has another generation, and a restored directory has another id.
      */
     @Override
     public String name() throws IOException {
@@ -112,8 +112,8 @@ final class NodeBackupHost implements BackupHost {
     }
 
     /**
-     * Records the conflict, but only on the leader. A partitioned member that is stopping may have observed the
-     * renewals of its own cluster's leader.
+     * Records that a clone is running, but only on the leader. A partitioned member that is stopping may mistake the
+     * lease renewals of its own cluster's leader for a clone's.
      */
     @Override
     public void cloneDetected() {
@@ -190,8 +190,8 @@ final class NodeBackupHost implements BackupHost {
 
     /**
      * Throws if a database that has had a backup key, and has none now, would switch to another backup. The backup that
-     * this server has last seen may continue, because it needs its erasures until all members have moved to an
-     * encrypted one.
+     * this server has last seen may continue without a key, because erasures must reach that backup until all members
+     * have moved to an encrypted one.
      */
     void requireKeyAtOtherUrl() throws IOException {
         if (isNewToBackup()) {
@@ -215,7 +215,8 @@ final class NodeBackupHost implements BackupHost {
         Map<String, String> responses = compareKeys();
         requireKeyIfEncrypting();
         if (state.standing().expectsBackup()) {
-            throw new IOException(BackupDecision.missingBackup(file.root(), url)); // Gone since the comparison.
+            // The backup has disappeared since it was compared with the database.
+            throw new IOException(BackupDecision.missingBackup(file.root(), url));
         }
         remembered = false;
         state.lag().recordEmptyBackup(firstBlockMicros());

@@ -7,9 +7,9 @@ import java.util.List;
 
 /**
  * The blocks that this server's own replicas have applied, as a source for the continuous backup. Unlike a
- * {@link BackupFeed} it needs no quorum, so the last member of a stopping cluster can use it. Applied blocks are
- * committed, and so safe to upload. But other members may have more, so these replicas never prove that a backup is
- * ahead of the database.
+ * {@link BackupFeed}, this source needs no quorum, so the last member of a stopping cluster can use it. Applied blocks
+ * are committed, and so safe to upload. But other members may have more blocks, so these replicas never prove that a
+ * backup is ahead of the database.
  *
  * <p>Thread-safe.
  */

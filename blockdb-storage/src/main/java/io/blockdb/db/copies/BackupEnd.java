@@ -20,18 +20,23 @@ import org.jspecify.annotations.Nullable;
  */
 public record BackupEnd(String url, List<Shard> shards, CopyList copies, BreakList breaks) {
     /**
-     * The warning appended to any advice to change {@code backup.url}. It must come beforehand, because a restored
-     * server that never writes to the old backup cannot report that backup at a later erasure.
+     * The warning appended to any advice to change {@code backup.url}. The operator must be warned before the change,
+     * because a restored server that never writes to the old backup cannot report that backup at a later erasure.
      */
     public static final String WHEN_LEFT_BEHIND =
             "After a change of backup.url, the old backup gets no more erasures from this database. "
                     + FormerBackups.IF_UNUSED + "delete it once the new one works";
 
-    /** How the data losses recorded by a database and by its backup explain blocks that only the backup has. */
+    /**
+     * Explains why a backup has blocks that its database lacks, judging by the data losses that each side has recorded.
+     */
     public enum RecordedLoss {
         /** No recorded loss explains the backup's extra blocks. */
         NONE,
-        /** The database was restored after the backup's newest block was written, and so from an older source. */
+        /**
+         * The database was restored after the backup's newest block was written, yet lacks that block. So it was
+         * restored from an older source.
+         */
         RESTORED_LATER,
         /** The database has recorded a loss that the backup does not list, as after {@code cluster recover}. */
         RECOVERED,

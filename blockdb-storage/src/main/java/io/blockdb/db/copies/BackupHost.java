@@ -16,16 +16,16 @@ public interface BackupHost {
     String name() throws IOException;
 
     /**
-     * Returns the token that distinguishes this process from every other in the lease. If it is empty, the lease has
-     * the format and timing of release 0.5.0.
+     * Returns the token that identifies this process in the lease. If the token is empty, the lease has the format and
+     * timing of release 0.5.0.
      */
     default String token() {
         return "";
     }
 
     /**
-     * Returns whether a lease held under this host's name with the given token, which may be empty, belongs to this
-     * cluster. If so, this writer continues it without waiting.
+     * Returns whether a lease under this host's name, and with the given token, belongs to this cluster. If so, this
+     * writer continues the lease without waiting. The token may be empty.
      */
     default boolean inherits(String token) {
         return token.isEmpty();

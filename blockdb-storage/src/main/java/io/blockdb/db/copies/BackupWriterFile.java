@@ -136,8 +136,8 @@ public record BackupWriterFile(FileSystem fileSystem, Path root) {
     }
 
     /**
-     * Writes this file into a snapshot backup or a restored directory, so that it expects the same continuous backup
-     * and encryption as this directory.
+     * Writes this file into a snapshot backup or a restored directory, so that a server on that directory expects the
+     * same continuous backup and encryption.
      */
     void passOn(Path to) throws IOException {
         BackupWriterFile target = new BackupWriterFile(fileSystem, to);

@@ -67,8 +67,8 @@ public abstract class BucketMaintenance {
     public abstract @Nullable String archived();
 
     /**
-     * Returns why the bucket has failed its self-test, and so would be rejected for a new backup, or null if it has
-     * not.
+     * Returns why the bucket has failed its self-test, or null if it has not failed. A new backup could not be begun in
+     * such a bucket.
      */
     public abstract @Nullable String unfit();
 

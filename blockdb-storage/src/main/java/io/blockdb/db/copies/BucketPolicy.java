@@ -27,8 +27,8 @@ public record BucketPolicy(
         int mergeCount,
         int listedPacks) {
     /**
-     * How long backup steps and restore points are kept although a pack file contains them. During that time, shards
-     * can be restored to each of those points.
+     * How long backup steps and restore points are kept although a pack file replaces them. During that time, a sharded
+     * database can be restored to each of those points. A pack file keeps only some of them.
      */
     public static final Duration STEP_LIFE = Duration.ofDays(1);
 
@@ -48,7 +48,10 @@ public record BucketPolicy(
         this(lock, clock, clock, packSteps, packBytes, mergeCount, listedPacks);
     }
 
-    /** Returns the policy that a server uses. A pack file is built in memory, so a small heap gets smaller ones. */
+    /**
+     * Returns the policy that a server uses. A pack file is built in memory, so pack files are smaller if the heap is
+     * small.
+     */
     public static BucketPolicy of(Duration lock) {
         return of(lock, Environment.system().clock());
     }

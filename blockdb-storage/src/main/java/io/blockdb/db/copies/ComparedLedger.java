@@ -8,7 +8,8 @@ import java.io.IOException;
 /**
  * One ledger of a database, as input to a comparison with a continuous backup.
  *
- * @param blocks the ledger's block count, at least 1. It must be taken after the end of the backup was read
+ * @param blocks the ledger's block count, at least 1. It must be read after the end of the backup was read, or a
+ *     concurrent upload would make the backup seem ahead
  * @param frames reads the ledger's encoded blocks
  */
 public record ComparedLedger(int shard, long blocks, BackupEnd.Frames frames) {

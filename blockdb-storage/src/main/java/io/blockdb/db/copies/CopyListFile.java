@@ -19,11 +19,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Stores the {@link CopyList} of all members' snapshot backups in a data directory, and keeps it consistent with
- * {@link KnownBackups}, the directory's list of its own backups.
+ * Stores the {@link CopyList} of all members' snapshot backups in a data directory. Keeps it consistent with the <i>own
+ * list</i> ({@link KnownBackups}), which has only this directory's backups.
  *
- * <p>An operator who deletes a backup may delete its line from that own list. But the list of a replaced or restored
- * member lacks such lines too. To distinguish the two cases, this file marks each backup that it has seen in the own
+ * <p>An operator who deletes a backup may delete its line from the own list. But the own list of a replaced or restored
+ * member lacks such lines too. To distinguish the two cases, this file marks each backup that has appeared in the own
  * list. The marks are never sent to other members.
  *
  * <p>A line in the own list is durable before its mark is written, so no crash makes a backup look deleted.
@@ -64,8 +64,8 @@ public record CopyListFile(FileSystem fileSystem, Path root) {
     }
 
     /**
-     * Returns the stored snapshot backups, marking as deleted those whose lines the operator has removed from the own
-     * list. If that list's file is missing entirely, it counts as lost, and nothing is deleted.
+     * Returns the stored snapshot backups, marking as deleted those whose lines the operator has removed from
+     * {@link KnownBackups}. If that whole file is missing, it counts as lost, and no backup is marked.
      */
     private List<Copy> afterDeletions(List<Line> lines, List<KnownBackup> own) throws IOException {
         boolean lost = !fileSystem.exists(root.resolve(KnownBackups.FILE_NAME));
@@ -77,7 +77,10 @@ public record CopyListFile(FileSystem fileSystem, Path root) {
                 .toList();
     }
 
-    /** Merges {@code news} and the changes to this member's own list into the file, and returns the merged list. */
+    /**
+     * Merges {@code news} and the changes in this member's {@link KnownBackups} into the file, and returns the merged
+     * list.
+     */
     public CopyList update(String member, CopyList news) throws IOException {
         List<Line> before = read();
         List<KnownBackup> own = KnownBackups.read(fileSystem, root);
@@ -118,8 +121,8 @@ public record CopyListFile(FileSystem fileSystem, Path root) {
         Path shards = root.toAbsolutePath().normalize().getParent();
         Path top = shards != null && shards.endsWith("shards") ? shards.getParent() : null;
         if (top != null) {
-            // A shard's own list is lost when the shard moves, so also search the top-level lists. They have only the
-            // heights of shard 0, so compare by time.
+            // A shard's own list of backups is lost when the shard moves, so also search the lists in the top-level
+            // data directory. Those lists have only the heights of shard 0, so compare by time.
             found.addAll(new CopyListFile(fileSystem, top).matching(copy -> copy.timeMicros() >= block.timestamp()));
         }
         return List.copyOf(found);

@@ -27,8 +27,8 @@ import java.util.regex.Pattern;
  */
 public record FormerBackups(FileSystem fileSystem, Path root) {
     /**
-     * The prefix of all advice to delete a continuous backup. A server cannot know whether it is a copy whose original
-     * still writes there.
+     * The prefix of all advice to delete a continuous backup. It is a warning, because a server cannot know whether it
+     * is a clone or a restored copy whose original still writes to that backup.
      */
     static final String IF_UNUSED = "Another server may still use it, such as the original of a clone or a trial."
             + " Only if no other server does, ";
@@ -79,8 +79,9 @@ public record FormerBackups(FileSystem fileSystem, Path root) {
     }
 
     /**
-     * Returns the locations of the continuous backups that may contain a block with the given timestamp. They include
-     * the backup that the server has used last and, in a restored directory, that of the original database.
+     * Returns the locations of the continuous backups that may contain a block with the given timestamp, in
+     * microseconds since the epoch. They include the backup that the server has used last and, in a restored directory,
+     * the original database's backup.
      */
     public List<String> having(long micros) throws IOException {
         Set<String> locations = new LinkedHashSet<>();

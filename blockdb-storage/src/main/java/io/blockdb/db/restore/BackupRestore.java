@@ -75,7 +75,12 @@ public final class BackupRestore {
     private long bytesDone;
     private long bytesTotal;
 
-    /** The end of the copied blocks, and the number of erasures from omitted blocks that were appended after them. */
+    /**
+     * The result of copying a ledger.
+     *
+     * @param end the end of the copied blocks
+     * @param erasures how many erasure entries of omitted blocks were appended to the copy
+     */
     private record Copied(End end, long erasures) {}
 
     /**
@@ -126,9 +131,9 @@ public final class BackupRestore {
     }
 
     /**
-     * Returns the backup's description, extended to the ledger's end if an update was interrupted. An update replaces
-     * ledger, checkpoint and description in this order. If it stopped before the last, the only checkpoint is that of
-     * the longer ledger, so that ledger is restored.
+     * Returns the backup's description, extended to the ledger's end if an update of the backup was interrupted. An
+     * update replaces the ledger, then the checkpoint, then the description. If it stopped before replacing the
+     * description, the only checkpoint is that of the longer ledger, so the longer ledger is restored.
      */
     private BackupFormat.Content upTo(@Nullable Checkpoint checkpoint, DataDirectory from, BackupFormat.Content content)
             throws IOException {

@@ -77,8 +77,8 @@ public final class BucketRestore implements BucketAudit.Receiver {
     private final List<LedgerRestoreWriter> ledgers = new ArrayList<>();
 
     /**
-     * By shard: the most entries that may be restored. The limit excludes a prepared transaction that could not be
-     * resolved, because one of its values is missing.
+     * By shard: the most entries that may be restored. The limit makes the restore end before a prepared transaction
+     * that cannot be resolved because one of the transaction's values is missing.
      */
     private final Map<Integer, Long> entriesMax = new HashMap<>();
 
@@ -242,8 +242,8 @@ public final class BucketRestore implements BucketAudit.Receiver {
 
     /**
      * Stores the recording gaps beside each ledger. If the restore has omitted blocks, also resolves decided
-     * transactions and applies the later protections. A complete ledger gets no new entries, because they would fork it
-     * from the original.
+     * transactions, and applies the omitted blocks' legal holds, revocations and other protections. A complete ledger
+     * gets no new entries, because they would fork it from the original.
      */
     private RestoreResult protect(RestoreResult result, List<ShardState> states, ProtectionCarrier protections)
             throws IOException {
@@ -273,8 +273,8 @@ public final class BucketRestore implements BucketAudit.Receiver {
             }
             target.recordBreak(directoryOf(shard), earlier, end, now);
             if (!compromises.isEmpty()) {
-                // Write the key compromises as entries now. The ledger has forked anyway, and a pending gap would not
-                // be signed.
+                // Write the key compromises as entries now, because no signature covers a pending recording gap. The
+                // ledger has forked anyway.
                 try (RestoredLedger ledger = opener.open(directoryOf(shard), options)) {
                     ledger.writeBreaks();
                 }
@@ -284,16 +284,16 @@ public final class BucketRestore implements BucketAudit.Receiver {
     }
 
     /**
-     * Returns whether a recording gap lies within the restored blocks. A data loss directly follows its last block,
-     * whereas any other gap belongs to the next block.
+     * Returns whether a recording gap lies within the restored blocks. A gap for a data loss counts if the last block
+     * before it is restored. Any other gap counts only if the next block is restored too.
      */
     private static boolean concerns(Break earlier, End restored) {
         return earlier.kind().isLoss() ? earlier.blocks() <= restored.blocks() : earlier.blocks() < restored.blocks();
     }
 
     /**
-     * Resolves each prepared transaction part whose home shard has recorded an outcome. Normally a read of a locked key
-     * does that, but it cannot in a read-only database.
+     * Commits or aborts each prepared part of a cross-shard transaction whose outcome the transaction's home shard has
+     * recorded. Normally a read of a locked key resolves such a part, but a read-only database cannot do that.
      */
     private void endDecidedParts(RestoredLedger ledger, ShardState state) throws IOException {
         for (LedgerId id : state.parts().stream().map(OpenPart::home).distinct().toList()) {
@@ -454,8 +454,8 @@ public final class BucketRestore implements BucketAudit.Receiver {
     }
 
     /**
-     * Reports the blocks that are lost at the end of each ledger, and the lost values, for which it appends erasure
-     * entries.
+     * Reports the blocks that are lost at the end of each ledger. Also reports the lost values, and appends an erasure
+     * entry for each.
      */
     private void reportLosses(@Nullable Point newest, LossReport lost) throws IOException {
         for (int shard = 0; shard < ledgers.size(); shard++) {
@@ -529,9 +529,9 @@ public final class BucketRestore implements BucketAudit.Receiver {
     }
 
     /**
-     * Checks that a restored ledger is the expected shard. Returns false if one of its prepared transactions lacks a
-     * value, so that the restore must be repeated with an earlier end. Throws instead if the request does not allow an
-     * earlier end.
+     * Checks that a restored ledger is the expected shard. Returns false if a prepared transaction in the ledger lacks
+     * a value, so that the restore must be repeated with an earlier end. Throws instead if the request does not allow
+     * an earlier end.
      */
     private boolean check(ShardState opened, int shard, List<RestoreReport> all) throws BackupRefusedException {
         ShardLayout layout = opened.layout();

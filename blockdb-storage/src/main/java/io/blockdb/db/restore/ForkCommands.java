@@ -23,9 +23,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Generates the CLI commands that repeat the protections of an abandoned fork, such as legal holds, erasures and
- * revocations, in the surviving history. They cannot be applied automatically as in a restore, because the surviving
- * history runs on other machines, and accepts changes only from its admins.
+ * Generates the CLI commands that repeat an abandoned fork's protections in the surviving history. Protections are
+ * legal holds, erasures, revocations and the like. Unlike in a restore, they cannot be applied automatically, because
+ * the surviving history runs on other machines, and accepts changes only from its admins.
  *
  * <p>The commands contain no stored data that a shell could interpret.
  */
@@ -78,8 +78,8 @@ public final class ForkCommands {
     }
 
     /**
-     * Returns the command that places or releases a legal hold. Releases are repeated too, because a later erasure may
-     * depend on one.
+     * Returns the command that places or releases a legal hold. A release is repeated too, because the hold would
+     * otherwise block a later erasure.
      */
     private static String hold(HoldsTable.Entry hold) {
         if (!hold.active()) {

@@ -34,9 +34,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the protections in the blocks that a restore omits: the strictest state that they give each legal hold,
- * retention period, principal and key. Relaxations are ignored, because they may be the incident that the restore
- * undoes.
+ * Collects the protections in the blocks that a restore omits. For each legal hold, retention period, principal and
+ * key, that is the strictest state in those blocks. Changes that relax a protection are ignored, because they may be
+ * the incident that the restore undoes.
  *
  * <p>Not thread-safe. Memory grows with the number of tables, keys, and restored principals and tokens, but not with
  * the number of changes to them.
@@ -74,8 +74,8 @@ final class LaterProtections {
     final Map<HoldId, Change<Operation.PlaceHold>> standingHolds = new LinkedHashMap<>();
 
     /**
-     * The legal holds that the omitted blocks release. The value is the hold's placement if that is also in those
-     * blocks, and otherwise null. Bounded by the maximum number of active holds.
+     * The legal holds that the omitted blocks release. The map value is the operation that placed the hold, or null if
+     * the omitted blocks did not place it. The size is bounded by the maximum number of active holds.
      */
     final Map<HoldId, @Nullable Change<Operation.PlaceHold>> releasedHolds = new LinkedHashMap<>();
 
@@ -101,7 +101,10 @@ final class LaterProtections {
     /** The newest entry for each public key, in the order in which the keys first appear. */
     final Map<VerifierKey, Change<KeysTable.Entry>> keys = new LinkedHashMap<>();
 
-    /** The reported key compromises, by key id. Of several reports for a key, the one with the earliest end is kept. */
+    /**
+     * The reported key compromises, by key id. Of several reports for a key, the one that leaves the fewest blocks
+     * valid is kept.
+     */
     final Map<String, Change<Break>> thefts = new TreeMap<>();
 
     /** Whether {@link #releasedHolds} was full, and dropped a hold that the omitted blocks both place and release. */
@@ -248,8 +251,8 @@ final class LaterProtections {
     }
 
     /**
-     * Collects a recording gap if it reports a key compromise. Other gaps are not protections: a restore takes those
-     * within its blocks from the backup's list of gaps.
+     * Collects a recording gap if it reports a key compromise. Other gaps are not protections. A restore takes them
+     * from the backup's list of gaps instead, if they lie within the restored blocks.
      */
     private void keyCompromise(byte[] unusedKey, byte[] value, Source source) throws CorruptionException {
         Break gap = Break.parse(value, SystemTables.RESTORE_AUTHOR);

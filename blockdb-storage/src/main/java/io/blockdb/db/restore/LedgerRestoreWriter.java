@@ -45,9 +45,9 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one ledger of a backup into a new data directory, up to a given height and time. From later blocks it takes
- * only the erasures of restored values. It appends them as new blocks, because a ledger must have an erasure entry for
- * each missing value. It also passes all blocks to a {@link ProtectionCarrier}.
+ * Writes one ledger of a backup into a new data directory, up to a given height and time. From later blocks, only the
+ * entries that erase restored values are taken. They are appended as new blocks, because a ledger must have an erasure
+ * entry for each missing value. All blocks are also passed to a {@link ProtectionCarrier}.
  *
  * <p>Not thread-safe.
  */
@@ -75,8 +75,8 @@ final class LedgerRestoreWriter implements Closeable {
     private long lostValues;
 
     /**
-     * The latest timestamp of an erasure in an unverified block, in microseconds since the epoch. The repeated erasures
-     * get this time, because an earlier one could violate a retention period.
+     * The latest timestamp of an erasure in an unverified block, in microseconds since the epoch. The restore repeats
+     * those erasures with this timestamp, because an earlier timestamp could violate a retention period.
      */
     private long unprovedTime;
 
@@ -148,8 +148,8 @@ final class LedgerRestoreWriter implements Closeable {
     }
 
     /**
-     * Passes the blocks that an interrupted restore has written to the audit for verification, and continues after
-     * them.
+     * Verifies the blocks that an interrupted restore has already written, by passing them to {@code audit}. Writing
+     * then continues after those blocks.
      */
     void resume(BucketAudit audit, int shard) throws IOException {
         if (ledger.head() == null) {
@@ -279,7 +279,7 @@ final class LedgerRestoreWriter implements Closeable {
     }
 
     /**
-     * Appends an erasure entry for each missing value that has none. Reports the value as lost unless an unverified
+     * Appends an erasure entry for each missing value that lacks one. Reports the value as lost unless an unverified
      * block erases it.
      *
      * @param honourUnverified whether an erasure in an unverified block also removes a value that the backup still has

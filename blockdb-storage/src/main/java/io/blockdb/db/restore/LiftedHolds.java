@@ -45,7 +45,8 @@ final class LiftedHolds {
     }
 
     /**
-     * Returns the entries that release the legal holds covering an erasure, and must precede it.
+     * Returns the entries that release the legal holds on an erased value. They must be written before the erasure
+     * entry.
      *
      * @param erasure the value of the entry in {@code _erasures}
      */

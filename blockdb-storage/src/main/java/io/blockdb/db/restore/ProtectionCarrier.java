@@ -30,10 +30,10 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Applies the protections in the blocks that a restore omits, such as legal holds and revocations, to the restored
- * ledgers, and reports those that it must not apply. It first receives all blocks, then {@linkplain #survey surveys}
- * each ledger, and then {@linkplain #carryInto writes} to each. It commits ordinary batches, so the ledger validates
- * them.
+ * Applies protections, such as legal holds and revocations, from the blocks that a restore omits to the restored
+ * ledgers. Protections that must not be applied are reported instead. The carrier first receives all blocks, then
+ * {@linkplain #survey surveys} each ledger, and then {@linkplain #carryInto writes} to each. It commits ordinary
+ * batches, so the ledger validates them.
  *
  * <p>Not thread-safe.
  */
@@ -124,8 +124,8 @@ final class ProtectionCarrier {
     }
 
     /**
-     * Applies the collected protections to one ledger. Its decided transactions must be resolved first, because they
-     * may change legal holds and retention periods.
+     * Applies the collected protections to one ledger. The ledger's decided transactions must be resolved first,
+     * because they may change legal holds and retention periods.
      *
      * @param now the current time, in microseconds since the epoch
      */
@@ -134,8 +134,9 @@ final class ProtectionCarrier {
             carry(ledger, step);
         }
         for (ProtectionPlan.Step step : ProtectionPlan.of(ledger, toList, tables, names)) {
-            // Apply a step that is empty or only revokes a token. It erases no secret, because a repeated erasure has
-            // already done that, so the password or token no longer works anyway.
+            // Although this protection was only to be reported, apply it if its batch is empty or only revokes a token.
+            // Such a batch erases no secret, because a repeated erasure has already done that. So the password or token
+            // no longer works anyway.
             if (step.batch().stream().allMatch(Operation.RevokeToken.class::isInstance)) {
                 carry(ledger, step);
             } else {
@@ -163,8 +164,9 @@ final class ProtectionCarrier {
     }
 
     /**
-     * Commits a batch, and aborts any prepared transaction part whose locks block it. The part's home shard has
-     * recorded no outcome, and after the restore nobody can commit it.
+     * Commits a batch. If a prepared part of a cross-shard transaction holds a conflicting lock, aborts that part
+     * first. That is safe because the transaction's home shard has recorded no outcome, and nobody can commit the
+     * transaction after the restore.
      */
     private static void write(RestoredLedger ledger, List<Operation> batch) throws IOException {
         for (; ; ) {
@@ -193,7 +195,7 @@ final class ProtectionCarrier {
         return account.group() != null;
     }
 
-    /** Returns the key compromises in the omitted blocks of one ledger that are to be applied. */
+    /** Returns the key compromises that the omitted blocks of one ledger report, unless they are only to be listed. */
     List<Break> thefts(LedgerId ledger) {
         return toCarry.thefts.values().stream()
                 .filter(compromise -> compromise.source().ledger().equals(ledger))
@@ -203,7 +205,7 @@ final class ProtectionCarrier {
 
     /**
      * Returns whether to adopt a key compromise from the backup's list of recording gaps. Returns false if the omitted
-     * blocks already report it. Otherwise the operator gets a message, because that list is not signed.
+     * blocks already report the compromise. Otherwise also warns the operator, because that list is not signed.
      */
     boolean takesNotedTheft(Break compromise, Consumer<String> messages) {
         if (Stream.of(toCarry, toList)

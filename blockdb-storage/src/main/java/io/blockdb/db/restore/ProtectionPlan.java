@@ -34,8 +34,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Compares one restored ledger with {@link LaterProtections}, and computes the batches that apply the protections it
- * lacks. Shards with the same legal holds and retention periods get the same batches for them.
+ * Compares one restored ledger with {@link LaterProtections}, and computes the batches that apply the protections that
+ * the ledger lacks. Shards with the same legal holds and retention periods get the same batches for them.
  *
  * <p>Not thread-safe.
  */
@@ -272,8 +272,8 @@ final class ProtectionPlan {
     }
 
     /**
-     * Returns operations that erase a principal's credentials under a key prefix. Any remain only if the backup has
-     * lost the block that erased them.
+     * Returns operations that erase a principal's credentials under a key prefix. The list is empty unless the backup
+     * has lost the block that erased those credentials.
      */
     private List<Operation> erasures(String principal, byte[] prefix, String reason) throws IOException {
         List<Operation> batch = new ArrayList<>();

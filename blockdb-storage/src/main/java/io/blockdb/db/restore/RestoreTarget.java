@@ -21,7 +21,7 @@ import java.util.Set;
 /**
  * The target directory of a restore, and the temporary directory inside it in which the restore works. The target
  * itself is never replaced, because it may be a symbolic link or a mount point, and has permissions set by its owner.
- * It cannot be opened as a database while it contains the temporary directory.
+ * The target cannot be opened as a database while it contains the temporary directory.
  */
 final class RestoreTarget {
     private final FileSystem fileSystem;
@@ -44,8 +44,8 @@ final class RestoreTarget {
             throw new BackupRefusedException(target + " is not a directory; restore the backup into a new one");
         }
         if (fileSystem.exists(proved())) {
-            // An earlier run was interrupted while moving its files into the target. Move them back, because it may
-            // have had another request.
+            // An earlier run was interrupted while moving its files into the target. Move them back instead of
+            // finishing, because that run may have restored something else.
             for (String name : others(DataDirectory.RESTORED)) {
                 deleteAll(proved().resolve(name));
                 fileSystem.move(target.resolve(name), proved().resolve(name));
@@ -78,7 +78,7 @@ final class RestoreTarget {
     void create() throws IOException {
         try {
             DataDirectory.claim(fileSystem, temporary());
-            deleteAll(target.resolve(DataDirectory.BACKUP_CONFLICT)); // Caused by the missing database.
+            deleteAll(target.resolve(DataDirectory.BACKUP_CONFLICT)); // Left by a server that found no database.
         } catch (FileSystemException e) {
             throw new IOException(
                     "cannot write to " + target
@@ -104,8 +104,8 @@ final class RestoreTarget {
     }
 
     /**
-     * Stores a pending recording gap for this restore beside a ledger. Every restore does that, because it cannot know
-     * whether the original has written later blocks.
+     * Stores a pending recording gap for this restore beside a ledger. Every restore records such a gap, because the
+     * original database may have written blocks that the backup lacks.
      *
      * @param earlier other recording gaps that the backup has, but the restored blocks lack
      * @param survived the end of the blocks that come from the original
@@ -126,7 +126,7 @@ final class RestoreTarget {
         }
     }
 
-    /** Deletes the index that an earlier run has begun to build, because it is not verified. */
+    /** Deletes any index that an earlier run has begun to build, because nothing has verified that index. */
     void deleteIndex(Path database) throws IOException {
         deleteBelow(database.resolve("index"), "index", Set.of());
     }

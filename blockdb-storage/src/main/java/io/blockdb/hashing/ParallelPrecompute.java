@@ -48,8 +48,9 @@ public final class ParallelPrecompute<T> implements AutoCloseable {
     }
 
     /**
-     * Computes results from the last operation backwards, until the calling thread is met. An exception just ends this
-     * task, because the caller gets the same one when it reaches that operation.
+     * Computes results from the last operation backwards, until the calling thread reaches a finished result. An
+     * exception just ends this task, because the calling thread gets the same exception when it computes that operation
+     * itself.
      */
     private void run() {
         for (int i = results.length() - 1; i > 0 && !met; i--) {

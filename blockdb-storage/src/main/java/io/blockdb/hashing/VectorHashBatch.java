@@ -86,8 +86,9 @@ final class VectorHashBatch implements HashBatch {
     }
 
     /**
-     * Hashes all pending messages. The longest get the first lanes, so the lanes with a block left are always a prefix.
-     * Messages so long that fewer than {@link #LANES_MIN} lanes would stay busy are hashed with the JDK.
+     * Hashes all pending messages. The longest messages get the first lanes, so the lanes that still have a block to
+     * process are always a prefix. The few longest messages are hashed with the JDK instead if they would leave fewer
+     * than {@link #LANES_MIN} lanes busy.
      */
     @Override
     public void flush() {

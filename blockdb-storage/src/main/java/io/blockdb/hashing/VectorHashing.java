@@ -48,8 +48,9 @@ public final class VectorHashing {
     private static final double TIME_RATIO_MAX = 0.8;
 
     /**
-     * For this many messages, vectorised hashing is used wherever the JDK's is slow, even if it loses the timing
-     * trials. A busy JIT compiler would otherwise never optimise loops that only the trials call.
+     * The length of the warm-up, in hashed messages. During the warm-up, vectorised hashing is used even if it loses
+     * the timing trials, provided that the JDK's SHA-256 is slow. Otherwise only the trials would run the vectorised
+     * loops, and a busy JIT compiler would never optimise them.
      */
     private static final long WARM_UP_MESSAGES = 1 << 21;
 

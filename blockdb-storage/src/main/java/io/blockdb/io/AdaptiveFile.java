@@ -10,8 +10,9 @@ import org.slf4j.LoggerFactory;
 /**
  * A memory-mapped file that switches to positional reads while its {@link MapPolicy} disallows maps.
  *
- * <p>The map stays open, which costs nothing while it is unused. Another process may delete the file, which then cannot
- * be opened, or reopened after an interrupt. So after any failed positional read, all further reads use the map.
+ * <p>The map stays open, which costs nothing while it is unused. Positional reads need to open the file, at first and
+ * after each interrupt, and that fails once another process has deleted the file. So after any failed positional read,
+ * all further reads use the map.
  */
 final class AdaptiveFile implements MappedFile {
     private static final Logger LOG = LoggerFactory.getLogger(AdaptiveFile.class);
@@ -55,8 +56,8 @@ final class AdaptiveFile implements MappedFile {
 
     @Override
     public void get(long position, byte[] target, int offset, int length) throws IOException {
-        // Require a real map. A DeferredMappedFile without one already uses positional reads, and must not take a
-        // second descriptor.
+        // Switch only if the file is really mapped. An unmapped DeferredMappedFile already uses positional reads, and a
+        // second descriptor would not be counted in the budget.
         if (!policy.usesMaps() && !mapOnly && map.isMapped()) {
             try {
                 UnmappedFile file = unmapped;

@@ -80,8 +80,8 @@ public final class AtomicOutputFile implements Closeable {
     }
 
     /**
-     * Also deletes the temporary file when the JVM exits without calling {@link #close}, for example on Ctrl-C. Returns
-     * this object.
+     * Arranges for the temporary file to be deleted if the JVM exits before {@link #close} is called, for example on
+     * Ctrl-C. Returns this object.
      */
     public AtomicOutputFile removedOnExit() {
         if (part != null) {

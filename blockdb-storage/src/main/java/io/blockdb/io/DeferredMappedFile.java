@@ -18,9 +18,9 @@ import org.slf4j.LoggerFactory;
  * A file whose memory mapping is deferred, because the {@link MapBudget} was exhausted when it was opened. It uses
  * positional reads until a read finds that the budget allows a map.
  *
- * <p>A read-only database relies on its maps staying readable after the writer deletes their files. An open descriptor
- * does too, unless it belongs to a {@code FileChannel}, which an interrupt closes. So this class keeps a
- * {@link RandomAccessFile}. If the budget has no descriptor left either, each read opens the file, and fails once the
+ * <p>A read-only database relies on its mapped files staying readable after the writer deletes them. An open descriptor
+ * gives the same guarantee, unless it belongs to a {@code FileChannel}, which an interrupt closes. So this class keeps
+ * a {@link RandomAccessFile}. If the budget has no descriptor left either, each read opens the file, and fails once the
  * file is deleted.
  *
  * <p>Threading: reads are thread-safe, but none may overlap {@link #close}. Until the file is mapped, reads are

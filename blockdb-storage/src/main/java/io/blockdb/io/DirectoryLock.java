@@ -12,15 +12,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The exclusive right to write to a data directory, which enforces a single writer.
  *
- * <p>A POSIX lock is not enough, because an application that embeds BlockDB drops it by merely reading the locked file.
- * So there are three guards:
- *
+ * <p>A POSIX lock is not enough, because an application that embeds BlockDB drops that lock by merely reading the
+ * locked file. So there are three guards:
  * <ol>
- *   <li>The writer locks the file {@code LOCK}, and reacquires that lock whenever it renews its lease.
+ *   <li>The writer locks the file {@code LOCK}. It may write only while it has a short <em>lease</em>, and it
+ *       reacquires the lock whenever it renews the lease.
  *   <li>The writer keeps its {@link OwnerFile} open. A process that can observe this does not attempt the lock.
- *   <li>A process that gets past both replaces the owner file, and waits until the first writer's <em>lease</em> has
- *       expired. The first writer cannot renew the lease without its own owner file, and is {@link #fence fenced} from
- *       all changes without a lease.
+ *   <li>A process that gets past both guards replaces the owner file, and waits until the first writer's lease has
+ *       expired. The first writer cannot renew the lease without its own owner file, and without a lease it is
+ *       {@link #fence fenced} from all changes.
  * </ol>
  *
  * <p>docs/internals/decisions/file-access.md has the alternatives and the limits.
@@ -32,8 +32,8 @@ public final class DirectoryLock implements Closeable {
     public static final String FILE_NAME = "LOCK";
 
     /**
-     * The duration of a lease. The lock is not checked for every write, because a renewal takes four system calls,
-     * which costs more than an unsynced write.
+     * The duration of a lease, during which writes do not check the lock. That check takes four system calls, and so
+     * costs more than an unsynced write.
      */
     private static final long LEASE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
@@ -81,8 +81,8 @@ public final class DirectoryLock implements Closeable {
      */
     public static @Nullable DirectoryLock exclusive(FileSystem files, Path directory) throws IOException {
         Path file = directory.resolve(FILE_NAME);
-        // Check the owner file before trying the lock. If the current writer's POSIX lock was dropped, taking it would
-        // make that writer stop.
+        // Check the owner file before trying the lock. A running writer may have lost its POSIX lock by accident, and
+        // taking that lock would make the writer stop.
         if (OwnerFile.isInUse(files, file)) {
             return null;
         }
@@ -151,10 +151,11 @@ public final class DirectoryLock implements Closeable {
     }
 
     private synchronized void renew() throws IOException {
-        // Start the lease before checking the owner file, because this thread may be paused after that check.
+        // Read the lease's start time before checking the owner file. If this thread is paused after that check, the
+        // pause must count against the lease.
         long now = System.nanoTime();
         if (lossReason == null && !closed && now - leaseEnd >= 0) {
-            // Renew the lock first, because no other writer replaces the owner file while it is held.
+            // Renew the lock first. While the lock is held, no other writer replaces the owner file.
             if (renewLock() && owner.isInPlace()) {
                 leaseEnd = now + LEASE_NANOS;
             } else {

@@ -50,8 +50,8 @@ final class DiskUncachedFile implements UncachedFile {
     private final int block;
 
     /**
-     * The native buffer of which {@link #window} is an aligned slice. Null after {@link #dropWindow} has returned it to
-     * the pool, when another file may be using it.
+     * The native buffer of which {@link #window} is an aligned slice. Null after {@link #dropWindow} has returned the
+     * buffer to the pool. Another file may then be using it, so {@code window} must not be accessed.
      */
     private @Nullable ByteBuffer memory;
 
@@ -112,8 +112,8 @@ final class DiskUncachedFile implements UncachedFile {
     }
 
     /**
-     * Returns a file's {@link FileStore}, and caches the last result. The lookup reads the mount table, and a read-only
-     * database opens {@code keys/ANCHOR} repeatedly.
+     * Returns a file's {@link FileStore}, and caches the last result. The lookup is slow, because it reads the mount
+     * table, and a read-only database repeats it whenever it opens {@code keys/ANCHOR}.
      */
     private static FileStore storeOf(FileIdentity identity) throws IOException {
         Map.Entry<FileIdentity, FileStore> known = lastStore;

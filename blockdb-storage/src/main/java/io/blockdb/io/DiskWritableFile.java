@@ -12,9 +12,8 @@ import java.util.Set;
 
 /**
  * Writes a file through a {@link RandomAccessFile}, and syncs it through an {@link AsynchronousFileChannel}. An
- * interrupt closes neither. The channel's {@code force(false)} uses fdatasync if the system has it, which
- * {@code RandomAccessFile} does not offer. That avoids a commit of the file system's journal if the length has not
- * changed.
+ * interrupt closes neither. The channel is needed for fdatasync, which {@code RandomAccessFile} does not offer. Unlike
+ * fsync, fdatasync does not commit the file system's journal if the file's length has not changed.
  *
  * <p>Threading: not thread-safe, except that {@link #sync} may run concurrently with {@link #write}.
  */

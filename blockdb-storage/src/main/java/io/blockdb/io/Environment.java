@@ -7,8 +7,9 @@ import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The storage engine's external dependencies, which tests can replace. No other code of the engine reads a clock, uses
- * random numbers or accesses a file.
+ * The storage engine's external dependencies, which tests can replace. The engine gets its timestamps, its random bytes
+ * and its access to files from here. Only some timers, such as those of background tasks and the directory lock, use
+ * the machine's clock directly.
  *
  * @param fileSystem access to files
  * @param clock the current time

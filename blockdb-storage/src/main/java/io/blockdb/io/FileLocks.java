@@ -131,9 +131,9 @@ final class FileLocks {
         private int owners;
 
         /**
-         * The separate locks on the file's first two bytes, oldest first, or none if this lock is not renewable. Java
-         * refuses to lock a range that it believes it holds, so a renewal must release one byte first. The other byte
-         * stays locked meanwhile.
+         * The separate locks on the file's first two bytes, oldest first. Empty if this lock is not renewable. Java
+         * rejects a request for a range that it regards as locked, so a renewal must release a byte before locking it
+         * again. The other byte stays locked meanwhile.
          */
         private final Queue<FileLock> bytes = new ArrayDeque<>();
 
@@ -145,9 +145,9 @@ final class FileLocks {
         }
 
         /**
-         * Replaces the lock on the whole file by locks on its first two bytes, which can be renewed alternately. Every
-         * process first requests the whole file, and so cannot take the byte that is being renewed. Returns false if
-         * another process locked the file in between.
+         * Replaces the lock on the whole file by locks on its first two bytes, which can be renewed alternately.
+         * Another process cannot take a byte during its renewal, because every process first requests the whole file,
+         * and the other byte is still locked. Returns false if another process locked the file during this call.
          */
         boolean split(FileLock whole) throws IOException {
             whole.release();

@@ -168,8 +168,9 @@ final class JdkMappedFile implements MappedFile {
     public void close() {
         parts = null;
         anyClosed = true;
-        // If the file was deleted or replaced, record that again, because a garbage collection since then has cleared
-        // the flag without unmapping it. A deleted file has length 0, and a segment's replacement is always shorter.
+        // If the file was deleted or replaced, set the DELETED flag again. collectDeleted() may have cleared it while
+        // this map was still in use. Both cases show in the length: 0 for a deleted file, and shorter for a replaced
+        // segment.
         if (file.toFile().length() < size) {
             fileDeleted();
         }

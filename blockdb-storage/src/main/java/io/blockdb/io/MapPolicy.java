@@ -20,8 +20,8 @@ public final class MapPolicy {
     private static final List<String> DIRECTORIES = List.of("ledger", "index", "tree", SHARDS);
 
     /**
-     * The database is measured again once files that total 1/16 of its size have been mapped, so the amortised cost per
-     * file is constant.
+     * The database is measured again once the newly mapped files add up to 1/16 of its last measured size. That keeps
+     * the amortised cost per file constant.
      */
     private static final int REVIEW_SIZE_DIVISOR = 16;
 

@@ -6,9 +6,9 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole file that is memory-mapped for reading. Its methods do bounds-checked loads, and copy to the heap. Native and
- * intrinsic code (CRC32C, LZ4) must work on such a copy: if the file was truncated, that code would crash the process,
- * whereas these methods throw.
+ * A whole file that is memory-mapped for reading. Its methods check bounds, and copy to the heap. Native and intrinsic
+ * code (CRC32C, LZ4) must work on such a copy. If that code read the map of a truncated file, it would crash the
+ * process, whereas these methods throw.
  *
  * <p>Reading an unavailable page, because the file was truncated or the disk failed, throws a
  * {@link io.blockdb.base.CorruptionException} with the file's name. If the caller still gets an {@link InternalError},

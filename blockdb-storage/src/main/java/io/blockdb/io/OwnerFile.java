@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
  * release, deletes the existing file and creates its own.
  *
  * <p>The file's text alone proves nothing: it survives a crash, is included in copies, and process ids are reused. So
- * the writer keeps the file open. Other processes check whether the named process has this very file open, and the
- * writer checks that the name still refers to its file.
+ * the writer keeps the file open. Other processes check whether the named process has this very file open. The writer
+ * checks that the path {@code OWNER} still refers to the file that it created.
  *
  * <p>Threading: not thread-safe.
  */
@@ -95,8 +95,8 @@ public final class OwnerFile implements Closeable {
             return false;
         }
         long process = Long.parseLong(named.group(1));
-        // Releases up to 0.4.0 keep only the lock file open, so check that too. Within this process, the JVM itself
-        // detects their locks.
+        // Releases up to 0.4.0 keep only the lock file open, so check that file too. Within this process that is
+        // unnecessary, because the JVM detects overlapping locks itself.
         return files.isOpenForWriting(path, process)
                 || (process != ProcessHandle.current().pid() && files.isOpenForWriting(lockFile, process));
     }

@@ -35,7 +35,7 @@ final class ProcessClock implements Environment.Clock {
     private static final long TRIAL_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     /**
-     * For this long after the wall clock was compared with the monotonic clock, it is trusted without another
+     * For this many microseconds after a comparison with the monotonic clock, the wall clock is trusted without another
      * comparison. A step this small would be adopted anyway.
      */
     private static final long UNCHECKED_MICROS = 1_000_000;
@@ -56,15 +56,13 @@ final class ProcessClock implements Environment.Clock {
      */
     private volatile long checkedMicros;
 
-    /**
-     * The microseconds to add to {@link MachineClocks#nanoTime}, converted to microseconds, to get this clock's time.
-     */
+    /** The difference in microseconds between this clock's time and the monotonic {@link MachineClocks#nanoTime}. */
     @GuardedBy("this")
     private long offset;
 
     /**
-     * The microseconds to add to {@link MachineClocks#nanoTime} to get the system clock's time, while its jump is being
-     * ignored.
+     * While a jump is being ignored, the difference in microseconds between the system clock's time and the monotonic
+     * {@link MachineClocks#nanoTime}.
      */
     @GuardedBy("this")
     private long jumpedOffset;

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the segment to which a {@link Ledger} appends, and tracks how much of the ledger is synced. After a failed
- * write or fsync, it rejects all further syncs, because a retried fsync would succeed although data was lost.
+ * write or fsync, it rejects all further syncs, because a retried fsync could succeed although data was lost.
  *
  * <p>Threading: only the committer (the holder of the commit lock) begins and seals segments. Any thread may sync.
  */
@@ -30,7 +30,7 @@ final class ActiveSegment {
 
     /**
      * The writer of the active segment. Null if the ledger is read-only or closed, or has no unsealed segment. The
-     * committer reads this field without a lock, and it is replaced under {@link #syncLock}.
+     * field is written under {@link #syncLock}, but the committer reads it without that lock.
      */
     private @Nullable SegmentWriter writer;
 
@@ -151,8 +151,9 @@ final class ActiveSegment {
     }
 
     /**
-     * Syncs a segment file in which erased values were overwritten. This is serialised with the ledger's other syncs,
-     * and a failure stops them too. Otherwise a later fsync could succeed although the failed one lost data.
+     * Syncs a segment file in which erased values were overwritten. This fsync is serialised with the ledger's other
+     * fsyncs, and if it fails, all later ones are rejected. Otherwise a later fsync could succeed although the failed
+     * one lost data.
      */
     void syncErased(WritableFile file) throws IOException {
         synchronized (syncLock) {

@@ -43,8 +43,8 @@ final class BlockHeaderScanner implements Closeable {
     /**
      * Reads the next block header, which must exist, and returns the block's hash.
      *
-     * @param chainChecked whether the caller has already checked that a further block follows and contains this block's
-     *     hash. The hash may then be copied from that block instead of being computed
+     * @param chainChecked whether the caller checks by itself that the following block exists and contains this block's
+     *     hash. The hash may then be copied from the following block instead of being computed
      * @return the hash, in an array that the next call overwrites
      * @throws CorruptionException if the block is corrupt or does not follow the previous one
      */

@@ -59,8 +59,8 @@ final class BlockLookup {
     }
 
     /**
-     * Reads consecutive blocks without their separately framed values. The last is the block that contains
-     * {@code sequence}, and the first is the nearest block at or before it that the segment's frame index lists.
+     * Reads consecutive blocks without their separately framed values. It starts at the nearest block that the
+     * segment's frame index lists, and ends with the block that contains {@code sequence}.
      */
     List<LedgerBlock> bodiesUpTo(@Nullable LedgerPoint head, long sequence) throws IOException {
         checkBelow("sequence", sequence, head == null ? 0 : head.entries());

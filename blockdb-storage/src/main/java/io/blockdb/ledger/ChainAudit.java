@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
 public final class ChainAudit {
     private final Findings findings;
     private LedgerPoint point;
-    /** Whether unreadable data follows {@link #point}, so that the next block need not follow it directly. */
+    /**
+     * Whether unreadable data follows {@link #point}. If so, blocks may be missing between that point and the next
+     * readable block.
+     */
     private boolean afterUnreadable;
 
     private SegmentFormat.@Nullable Header segment;
@@ -27,8 +30,8 @@ public final class ChainAudit {
         void damage(CorruptionException corruption, long height);
 
         /**
-         * Reports the hash of the next block, in order of height. An unreadable block is reported too if its successor
-         * supplies its hash.
+         * Reports the hash of the next block, in order of height. An unreadable block is reported too if the following
+         * block's header supplies the hash.
          */
         void block(long height, Hash hash);
 
@@ -149,8 +152,8 @@ public final class ChainAudit {
     }
 
     /**
-     * Moves the audit to {@code height}, and reports the skipped blocks. A single skipped block is reported with
-     * {@code previousHash} as its hash, and any other range as missing.
+     * Moves the audit to {@code height}, and reports the skipped blocks. If exactly one block is skipped, it is
+     * reported with {@code previousHash} as its hash. Several skipped blocks are reported as missing.
      *
      * @param ifTooEarly reported if {@code height} is below the expected height; null to report nothing
      */

@@ -26,10 +26,10 @@ public final class DiskFullException extends IOException {
     }
 
     /**
-     * Creates an exception for a write that is rejected because it would leave fewer than {@code reserve} of the
-     * {@code usable} bytes free.
+     * Creates an exception for a write that is rejected because it would leave fewer than {@code reserve} bytes free.
      *
      * @param needed the number of bytes that the write requires; 0 or less if they are already allocated
+     * @param usable the number of bytes that are free now
      */
     public DiskFullException(String directory, long needed, long usable, long reserve) {
         super(String.format(

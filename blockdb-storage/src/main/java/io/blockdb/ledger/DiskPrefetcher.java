@@ -15,8 +15,8 @@ public final class DiskPrefetcher {
     private final MapPolicy policy;
 
     /**
-     * The number of consecutive values that the most recent scan has read. It is only a heuristic, so races are
-     * harmless.
+     * The number of consecutive values that the most recent scan has read, counted up to the size of one batch. It is
+     * only a heuristic, so races are harmless.
      */
     private int lastScanLength;
 
@@ -30,9 +30,10 @@ public final class DiskPrefetcher {
     }
 
     /**
-     * Returns how many values to prefetch for a scan that has read {@code valuesRead} consecutive values. A new scan is
-     * assumed to be as long as the previous one, because applications read pages of a fixed size. A scan that continues
-     * doubles its length, up to the size of one batch. Wasted reads therefore never exceed useful ones.
+     * Returns how many values to prefetch for a scan that has read {@code valuesRead} consecutive values, at most one
+     * batch. A new scan is assumed to be as long as the previous scan, because applications read pages of a fixed size.
+     * A scan that continues prefetches as many values as it has already read, so its wasted reads never exceed its
+     * useful ones.
      */
     public int valuesAhead(long valuesRead) {
         return (int) Math.min(ValueBatch.VALUES_MAX, valuesRead == 0 ? lastScanLength : valuesRead);

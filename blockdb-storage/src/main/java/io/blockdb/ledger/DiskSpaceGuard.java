@@ -9,8 +9,8 @@ import java.util.List;
 
 /**
  * Rejects appends before the ledger fills the disk. Appends must leave a reserve free, plus the space that other
- * components will need. Each check of the free space grants an allowance, which covers many appends. If the ledger has
- * its own volume, the data directory's volume must pass the same check, because it holds the index.
+ * components will need. Each check of the free space grants an allowance of bytes, which covers many appends. If the
+ * ledger has its own volume, the same check applies to the data directory's volume, which holds the index.
  *
  * <p>Threading: confined to the committer (the holder of the commit lock), unless a method says otherwise.
  */

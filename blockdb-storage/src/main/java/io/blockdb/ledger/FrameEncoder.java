@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class FrameEncoder {
     /**
-     * The initial size of each buffer. It must cover the frame head and the block header, because {@link #encode} takes
-     * the buffer's array before it reserves space for them.
+     * The initial size in bytes of each buffer. The frame head and the block header must fit into it, because
+     * {@link #encode} writes the header to an array that it fetched before growing the buffer.
      */
     private static final int INITIAL_BYTES = 4 << 10;
 

@@ -5,8 +5,8 @@ import java.io.IOException;
 
 /**
  * Scans a segment for frame heads, for example to resynchronise after corruption. Frames begin at multiples of 8 bytes.
- * A head matches if its checksum is valid and it contains its own offset and the segment's secret nonce, which no
- * stored value can imitate. Its other fields are not checked.
+ * A head matches if it has a valid checksum, its own offset and the segment's secret nonce. No stored value can imitate
+ * that. The head's other fields are not checked.
  *
  * <p>Threading: not thread-safe.
  */

@@ -40,8 +40,8 @@ public final class FrameIndexes {
     private static final Logger LOG = LoggerFactory.getLogger(FrameIndexes.class);
 
     /**
-     * The minimum number of index entries that is worth writing to a file. Scanning this many index intervals of a
-     * segment is as fast as reading the file.
+     * The minimum number of index entries that is worth writing to a file. With fewer entries, scanning the segment is
+     * as fast as reading the file.
      */
     private static final int FRAMES_MIN = 8;
 
@@ -52,8 +52,8 @@ public final class FrameIndexes {
     private static final int FRAMES_BETWEEN_WRITES = 256;
 
     /**
-     * The largest distance in bytes between adjacent index entries that is not treated as a gap, which must be filled
-     * before the index is stored.
+     * Adjacent index entries that are more than this many bytes apart leave a gap. The segment is scanned to fill such
+     * gaps before the background task stores the index.
      */
     private static final int GAP_MAX = 4 * FrameIndex.INTERVAL;
 
@@ -68,13 +68,14 @@ public final class FrameIndexes {
     private volatile @Nullable Cached lastSegmentIndex;
 
     /**
-     * The index whose gaps are being filled, or null. It is pinned here because an eviction would restart that work.
+     * The index whose gaps are being filled, or null. This reference keeps it in memory, because an eviction from the
+     * cache would restart that work.
      */
     private volatile @Nullable Cached beingCompleted;
 
     /**
      * The numbers of the sealed segments whose index files are missing or wrong. Also contains
-     * {@link FrameIndexFile#LAST} if that file is wrong.
+     * {@link FrameIndexFile#LAST} if the last segment's index file is wrong.
      */
     private final NavigableSet<Long> unstored = new ConcurrentSkipListSet<>();
 
@@ -85,8 +86,8 @@ public final class FrameIndexes {
     private boolean listed;
 
     /**
-     * The offset in the last segment from which the next appended frame is added to the index. Confined to the
-     * committer.
+     * The next appended frame that begins at or after this offset of the last segment gets an index entry. Confined to
+     * the committer.
      */
     private long nextIndexed;
 
@@ -352,8 +353,9 @@ public final class FrameIndexes {
     /**
      * Writes the index file of the last segment, if the index has enough new entries.
      *
-     * @param inBackground true to fill the index's gaps first and to require more new entries; false when the database
-     *     closes
+     * @param inBackground true in the background task, which first fills the index's gaps, and requires
+     *     {@link #FRAMES_BETWEEN_WRITES} new entries. False when the database closes, which requires only
+     *     {@link #FRAMES_MIN}
      */
     private void storeLast(long syncedBlocks, long reserve, boolean inBackground) throws IOException {
         if (unstored.contains(FrameIndexFile.LAST)) {

@@ -44,8 +44,8 @@ public final class Ledger implements AutoCloseable {
     private final boolean clean;
 
     /**
-     * The height from which {@link #replayFrom} must verify value checksums, because recovery skipped blocks there.
-     * {@link Long#MAX_VALUE} if recovery skipped none.
+     * The height from which {@link #replayFrom} must verify value checksums, because recovery has skipped that check.
+     * {@link Long#MAX_VALUE} if recovery skipped no block.
      */
     private final long skippedFrom;
 
@@ -116,7 +116,7 @@ public final class Ledger implements AutoCloseable {
      * @param known a point up to which this ledger is known to be synced, for example from the manifest; or null
      * @param signed supplies the number of signed blocks, which the ledger must contain
      * @throws CorruptionException if the ledger is corrupt and is opened for writing. A read-only ledger can be read up
-     *     to the corruption, which {@link #corruption} returns
+     *     to the corruption, which {@link #damage} returns
      * @throws io.blockdb.base.UnsupportedFormatException if the ledger has a newer format; nothing was changed
      */
     public static Ledger open(
@@ -134,8 +134,8 @@ public final class Ledger implements AutoCloseable {
 
     /**
      * Opens the ledger like {@link #open}, but lets crash recovery skip blocks that are known to be synced. Before any
-     * other use, the caller must read all blocks after {@code known} with {@link #replayFrom}, which checks them. They
-     * are thus checked once instead of twice.
+     * other use, the caller must read all blocks after {@code known} with {@link #replayFrom}, which makes the skipped
+     * checks. Those blocks are thus checked once instead of twice.
      */
     public static Ledger openForReplay(
             Environment environment,
@@ -266,9 +266,7 @@ public final class Ledger implements AutoCloseable {
         return unfinished;
     }
 
-    /**
-     * Returns the write or fsync failure because of which the ledger rejects all appends, or null if there was none.
-     */
+    /** Returns the write or fsync failure that has made the ledger reject all appends, or null if there was none. */
     public @Nullable IOException failure() {
         return last.failure();
     }
@@ -368,7 +366,10 @@ public final class Ledger implements AutoCloseable {
         return segment.end() + frameLength + SegmentFormat.SEAL_LENGTH <= options.segmentSize() || !segment.hasFrames();
     }
 
-    /** Returns the last segment if a frame of this length fits into it. Otherwise seals it and begins a new one. */
+    /**
+     * Returns the last segment if a frame of this length fits into it. Otherwise seals that segment and begins a new
+     * one.
+     */
     private SegmentWriter segmentFor(LedgerPoint before, BlockHeader header, int frameLength) throws IOException {
         SegmentWriter current = last.writer();
         return current != null && fits(current, frameLength) ? current : beginSegment(before, header.ledgerId());
@@ -507,14 +508,14 @@ public final class Ledger implements AutoCloseable {
 
     /**
      * Returns a cursor over the blocks from {@code start} to the current head. The cursor does not report corruption
-     * after the head, so check {@link #corruption} for that.
+     * after the head, so check {@link #damage} for that.
      */
     public LedgerCursor blocksFrom(LedgerPoint start) {
         return new LedgerCursor(pool, start, head, null, null);
     }
 
     /**
-     * Returns a cursor for replaying the blocks from {@code start} on, which also makes the checks that
+     * Returns a cursor for replaying the blocks from {@code start} on. The cursor also makes the checks that
      * {@link #openForReplay} skipped. The blocks may lack the values that have their own frames.
      */
     public LedgerCursor replayFrom(LedgerPoint start) {
@@ -522,8 +523,8 @@ public final class Ledger implements AutoCloseable {
     }
 
     /**
-     * Returns a cursor over the blocks from {@code start} to the current head that hides erased values, even if they
-     * are still on disk. If the ledger is corrupt after its head, the cursor throws {@link #corruption} instead of
+     * Returns a cursor over the blocks from {@code start} to the current head. The cursor hides erased values, even if
+     * they are still on disk. If the ledger is corrupt after its head, the cursor throws {@link #damage} instead of
      * ending.
      */
     public LedgerCursor blocksFrom(LedgerPoint start, ErasedValues erased) {

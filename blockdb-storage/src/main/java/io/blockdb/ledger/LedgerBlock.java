@@ -163,7 +163,7 @@ public final class LedgerBlock {
 
     /**
      * Returns the offset in {@link #array} of an entry's leaf data. If {@code index} equals {@link #entryCount},
-     * returns the end of the last entry's.
+     * returns the offset at which the block's leaf data ends.
      */
     int leafOffset(int index) {
         return leafOffsets[index];
@@ -396,8 +396,8 @@ public final class LedgerBlock {
     }
 
     /**
-     * Compares every value with the digest in its entry, except the values that {@code erased} lists, which may be
-     * being overwritten. Any other value that is marked as erased counts as corruption.
+     * Compares every value with the digest in its entry. It skips the values that {@code erased} lists, because an
+     * erasure may be overwriting them right now. Any other value that is marked as erased counts as corruption.
      */
     public void checkValues(ErasedValues erased) throws IOException {
         if (valuesAreConfirmed()) {
@@ -466,8 +466,7 @@ public final class LedgerBlock {
     }
 
     /**
-     * Returns the bytes with which an erasure overwrites a salted value's frame. They have the same length as that
-     * frame.
+     * Returns the bytes with which an erasure overwrites a salted value's frame. The array is as long as that frame.
      */
     byte[] erasedFrame(int index) {
         byte[] erased = new byte[valueFrameLength(index)];

@@ -31,17 +31,15 @@ import org.slf4j.LoggerFactory;
  * Incrementally copies a ledger up to a given point into another directory, for a snapshot backup. It reads the copy
  * back, and verifies every block, the hash chain, the Merkle roots and the value digests. The source may grow during
  * the copy.
- *
  * <ul>
  *   <li>The target never loses a value. A value that is erased in the source after it was copied stays in the target.
  *   <li>The range that an earlier run copied is verified again, in both source and target. A corrupt segment of the
  *       target is replaced, but only after the whole source has been found intact.
  *   <li>A sealed segment without salted values is never overwritten, so source and target can share it through a hard
- *       link. But one flipped bit then destroys both. So a link is made only if a copy would leave less than the
- *       headroom free, and never replaces a file of the target. A later run with enough space replaces the link by a
- *       copy.
+ *       link. But one flipped bit then destroys both. So a link is made only if space is short, and never replaces a
+ *       file of the target. A later run with enough space replaces the link by a copy.
  *   <li>A compressed segment reads as its original bytes, so either side may have either form. It is copied in
- *       compressed form, even over a partial copy in the target, unless it lacks a value that the partial copy has.
+ *       compressed form, and replaces any partial copy in the target, unless the target would lose a value that way.
  *   <li>Values may be erased in the source during the copy. For every missing value, the copy must contain the entry
  *       that erased it.
  *   <li>A segment gets its final name only after it is completely written, synced and verified. After a crash, the next
@@ -70,7 +68,7 @@ public final class LedgerCopy {
 
     /**
      * The numbers of the segments that stay uncompressed in the target for lack of space. Another backup has a hard
-     * link to each of them, so a compressed copy would free nothing.
+     * link to each of these files, so replacing one by a compressed copy would free nothing.
      */
     private final Set<Long> sharedWithBackups = new HashSet<>();
 
@@ -225,8 +223,8 @@ public final class LedgerCopy {
     }
 
     /**
-     * Verifies the part of the target that an earlier run copied, up to {@code end}. Copies a segment again if a
-     * restore would reject it, or if {@link #renew} can improve it.
+     * Verifies the part of the target that an earlier run copied, up to {@code end}. A segment is copied again if a
+     * restore would reject it. An intact segment may also be replaced, by {@link #renew}.
      */
     private void checkEarlier(SegmentPool pool, LedgerPoint end, MissingValueCheck inSource) throws IOException {
         MissingValueCheck all = new MissingValueCheck();
@@ -266,8 +264,8 @@ public final class LedgerCopy {
      * the source or saves space through compression.
      *
      * @param end the point after the segment's last block
-     * @param missingInTarget the values that the target's file lacks. The new copy must lack exactly these, because the
-     *     earlier backup may not contain the erasure of any other
+     * @param missingInTarget the values that the target's file lacks. The new copy must lack exactly these. If it
+     *     lacked another value, the backup might not contain the entry that erased that value
      */
     private void renew(SegmentPool pool, LedgerPoint start, LedgerPoint end, MissingValueCheck missingInTarget)
             throws IOException {
@@ -312,7 +310,7 @@ public final class LedgerCopy {
 
     /**
      * Copies a missing or corrupt segment of the target again, and returns the point after its last block. Writes a new
-     * file instead of overwriting the old one, which may be a hard link to the source's.
+     * file instead of overwriting the old file, which may be a hard link to the source's segment.
      */
     private LedgerPoint recopy(
             SegmentPool pool, LedgerPoint start, LedgerPoint last, MissingValueCheck inSource, MissingValueCheck all)
@@ -388,9 +386,9 @@ public final class LedgerCopy {
         if (packed
                 && prefixLength > SegmentFormat.HEADER_LENGTH
                 && !hasAllValues(temporary, segment, targetPrefix.point())) {
-            // The compressed file lacks a value of the target's prefix, so keep that prefix and copy the rest
-            // uncompressed. Otherwise, if this run is interrupted, the earlier backup would lack a value without
-            // containing its erasure.
+            // The compressed file lacks a value that the target's prefix has. Keep that prefix, and copy the rest
+            // uncompressed. Otherwise an interruption of this run would leave a backup that lacks the value, but has no
+            // entry that erased it.
             copyBytes(segment, file, prefixLength, endOffset, temporary(segment.number()), progress);
         }
         LedgerPoint reached = check(temporary, segment.number(), start, end, values);

@@ -46,8 +46,8 @@ final class LedgerRecovery {
     private final SegmentPool pool;
 
     /**
-     * The points up to which the ledger is known to have been synced: the one in the {@code HEAD} file, and the
-     * caller's.
+     * The points up to which the ledger is known to have been synced: the point in the {@code HEAD} file, and the point
+     * that the caller supplied.
      */
     private final List<LedgerPoint> evidence = new ArrayList<>();
 
@@ -304,8 +304,9 @@ final class LedgerRecovery {
 
     /**
      * Returns the number of blocks that are known to be synced according to signatures, as
-     * {@link SignedEvidence#beyond} does. In read-only mode, also rereads the {@code HEAD} file. A writer updates that
-     * file before it overwrites an erased value, which meanwhile looks like a torn write.
+     * {@link SignedEvidence#beyond} does. In read-only mode, also rereads the {@code HEAD} file. A value that another
+     * process is erasing looks like a torn write, but that process has first recorded in {@code HEAD} that the value's
+     * block is synced.
      */
     private long evidenceBeyond(long blocks) throws IOException {
         long beyond = signed.beyond(blocks);
@@ -371,7 +372,8 @@ final class LedgerRecovery {
             throw new CorruptionException(
                     segment.name(), end, 0, "no valid block ends here, but one was known to be on disk");
         }
-        // Skip salted values. They may be partly erased, which is unknown until the _erasures entries have been read.
+        // Skip salted values. An invalid one may only be partly erased, and the _erasures entries that would show this
+        // have not been read yet.
         block.checkValueFrames(false);
         return block.pointBehind();
     }
@@ -412,8 +414,8 @@ final class LedgerRecovery {
     }
 
     /**
-     * Returns the result for a corrupt ledger in read-only mode. It ends after the readable prefix of the last segment
-     * whose start is valid.
+     * Returns the result for a corrupt ledger in read-only mode. The ledger then ends at the first corruption in the
+     * newest segment that still follows its predecessor, or else at the end of that segment.
      */
     private RecoveryResult readablePart(CorruptionException corruption) throws IOException {
         notes.add("The ledger is damaged and can be read only up to the damage: " + corruption.getMessage());

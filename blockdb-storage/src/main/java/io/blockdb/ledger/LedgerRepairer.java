@@ -47,9 +47,9 @@ public final class LedgerRepairer {
     private final List<SegmentRepairPlan.Patch> unconfirmed = new ArrayList<>();
 
     /**
-     * During the second pass, the first pass, which has found all erasures and losses; otherwise null. An erasure's
-     * entry comes after the erased value, so only a second pass can decide which missing values to restore from the
-     * copy.
+     * The completed first pass if this instance is the second pass, and otherwise null. An erasure's entry comes after
+     * the erased value. So only a second pass, once all erasures and losses are known, can decide which missing values
+     * to restore from the copy.
      */
     private @Nullable LedgerRepairer firstPass;
 
@@ -59,7 +59,10 @@ public final class LedgerRepairer {
      */
     private long ownBlocks;
 
-    /** Whether the copy has some block that lacks values in the ledger, so that a second pass may restore them. */
+    /**
+     * Whether some block lacks values in the ledger and also exists in the copy. A second pass may then restore those
+     * values.
+     */
     private boolean canRefill;
 
     private final MissingValueCheck values = new MissingValueCheck();
@@ -115,8 +118,8 @@ public final class LedgerRepairer {
      * @param copy the ledger directory of an intact copy, or null if there is none
      * @param evidence points up to which the ledger is known to have been synced
      * @param anchor the newest signed root, or null if there is none
-     * @param copyFirst whether to prefer the copy where ledger and copy have different blocks that both follow the
-     *     previous one. This is for a ledger whose own blocks lead to a dead end. The copy's blocks are checked as
+     * @param copyFirst whether to prefer the copy's block if ledger and copy have different blocks that both continue
+     *     the chain. Use this if the chain of the ledger's own blocks breaks off. The copy's blocks are checked as
      *     usual
      * @param progress receives each increment of scanned bytes
      */
@@ -192,7 +195,7 @@ public final class LedgerRepairer {
         for (String name : good == null ? List.<String>of() : SegmentPool.names(fileSystem, good)) {
             long number = SegmentFormat.fileNumber(name);
             SegmentFormat.Header header = good == null || number <= last ? null : headerOf(good, number);
-            // This segment of the copy, or a later one, holds a block that the ledger is known to have had.
+            // The ledger is known to have had this segment's first block, so the repair must include this segment.
             if (header != null && header.firstHeight() < knownBlocks()) {
                 last = number;
             }
@@ -280,8 +283,8 @@ public final class LedgerRepairer {
         LedgerBlock block = own.blockAfter(point);
         LedgerBlock taken = block == null || copyFirst ? other.blockAfter(point) : null;
         if (block == null) {
-            // Retry, allowing missing values. They may have been erased in the ledger, the copy or both, by an entry
-            // that the scan has not reached yet.
+            // Retry, allowing missing values. They may have been erased, in the ledger, the copy or both. The scan
+            // cannot tell yet, because the erasing entry comes later.
             block = own.blockAfterOrWithout(point);
             LedgerBlock spare = taken != null ? taken : other.blockAfterOrWithout(point);
             if (block != null && spare != null && spare.hash().equals(block.hash())) {
@@ -309,8 +312,9 @@ public final class LedgerRepairer {
     }
 
     /**
-     * Chooses between two instances of a block that lacks values in the ledger. The second pass takes the copy's if
-     * {@code own} lacks a value that was not erased, and {@code spare} lacks only erased ones.
+     * Chooses between the ledger's instance of a block, {@code own}, which lacks values, and the copy's instance,
+     * {@code spare}. The second pass takes {@code spare} if {@code own} lacks a value that was not erased, and
+     * {@code spare} lacks only erased values.
      */
     private void refill(SegmentRepairPlan plan, LedgerPoint point, LedgerBlock own, LedgerBlock spare)
             throws IOException {
@@ -329,7 +333,8 @@ public final class LedgerRepairer {
      */
     private boolean needsValuesOf(LedgerBlock block) throws IOException {
         MissingValueCheck lacking = lackingIn(block);
-        // A lost block may have held the erasure's entry, so a completely erased value is not restored.
+        // If blocks are lost, one of them may have held the entry that erased a value. So a value that is marked as
+        // erased is then not restored.
         boolean mayBeErased = !lost.isEmpty() && lacking.anyGone();
         return !mayBeErased && !values.explains(lacking);
     }
@@ -353,9 +358,10 @@ public final class LedgerRepairer {
     }
 
     /**
-     * Returns the header with which to read a segment that starts at {@code begin}: its own, the copy's, or one
-     * reconstructed from {@code begin} and the first frame's nonce. Returns null if there is none. A file with a valid
-     * but different header is another segment, so its data is not used with the copy's header.
+     * Returns the header with which to read a segment that starts at {@code begin}, or null if there is none. It tries
+     * the segment's own header, then the copy's header, and then a header reconstructed from {@code begin} and the
+     * first frame's nonce. If the file has a valid header that does not fit, it is a different segment, and none of its
+     * data is combined with the copy's header.
      */
     private SegmentFormat.@Nullable Header headerFor(SegmentRepairPlan plan, LedgerPoint begin) throws IOException {
         SegmentFormat.Header own = headerOf(directory, plan.number());
@@ -390,8 +396,9 @@ public final class LedgerRepairer {
     }
 
     /**
-     * Finishes a segment that has a successor, and returns the point at the successor's start. Records a loss if the
-     * successor does not follow {@code point}, and otherwise plans to replace a missing or wrong seal.
+     * Finishes the scan of a segment that has a successor, and returns the point at the successor's start. Records a
+     * loss if the successor does not follow {@code point}. Otherwise, if the segment's seal is missing or wrong, plans
+     * to rewrite it.
      */
     private LedgerPoint endOf(
             SegmentRepairPlan plan,
@@ -440,8 +447,8 @@ public final class LedgerRepairer {
     }
 
     /**
-     * Adds a valid block to the Merkle tree, and confirms the pending patches if the block matches a synced point or
-     * the signed root.
+     * Adds a valid block to the Merkle tree. If the block matches a synced point or the signed root, that confirms the
+     * blocks taken from the copy so far.
      */
     private void acceptBlock(LedgerBlock block, LedgerPoint after) throws CorruptionException {
         progress.accept(block.frameLength());

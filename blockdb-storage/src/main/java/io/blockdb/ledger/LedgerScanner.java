@@ -203,7 +203,7 @@ public final class LedgerScanner implements Closeable {
 
     /**
      * Creates the exception for a compressed segment whose chunk table does not match its blocks. Point lookups trust
-     * that table, so a forged one could lead them to bytes that this scan never verifies.
+     * that table, so a forged table could make them return bytes that this scan never verifies.
      */
     private CorruptionException wrongTable(Segment segment, FrameIndex.Start named) {
         return new CorruptionException(

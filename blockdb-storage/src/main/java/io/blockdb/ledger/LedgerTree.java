@@ -29,13 +29,13 @@ import org.slf4j.LoggerFactory;
  * and provides roots, inclusion proofs and consistency proofs for its current size and every earlier one.
  *
  * <p>The tree's files are derived from the ledger. Missing parts are rebuilt after a crash, and corrupt files when the
- * ledger is opened for writing. A failure to write them disables only the tree, never the ledger: proof requests are
- * rejected until {@link #repair} has rebuilt the missing parts.
+ * ledger is opened for writing. A failure to write the files disables only the tree, never the ledger: proof requests
+ * are rejected until {@link #repair} has rebuilt the missing parts.
  *
  * <p>The files' content is never trusted. The root of the whole tree is computed from data in memory. Every path is
- * checked against its root, and every root of a smaller tree is checked for consistency with the whole tree. A failed
- * check means that a file is corrupt. The {@link CorruptionException} gives the location, and {@link #repair} or the
- * next open for writing rebuilds the tree.
+ * checked against its root, here or by the caller of {@link #unverifiedInclusionPath}. Every root of a smaller tree is
+ * checked for consistency with the whole tree. A failed check means that a file is corrupt. The
+ * {@link CorruptionException} gives the location, and {@link #repair} or the next open for writing rebuilds the tree.
  *
  * <p>With ten million blocks, an inclusion proof takes about 11 µs, and a consistency proof 33 µs. Adding a block that
  * the files lack, by reading its header, takes 0.45 µs.
@@ -47,7 +47,7 @@ public final class LedgerTree implements Closeable {
 
     /**
      * The tree is persisted again after this many new blocks, or {@link #RECORD_BYTES} new ledger bytes. Persisting
-     * needs several fsyncs, which take longer than rereading that much at the next open.
+     * needs several fsyncs. With fewer new blocks, it is faster to read them again at the next open.
      */
     private static final int RECORD_BLOCKS = 256;
 
@@ -179,9 +179,9 @@ public final class LedgerTree implements Closeable {
     }
 
     /**
-     * Extends a read-only tree, in memory, with the blocks that another process has appended. If they exceed the
-     * reserved memory, reopens the tree from the files, which that process has extended. Never throws: after a failure
-     * the tree is unavailable, but the ledger still works.
+     * Extends a read-only tree, in memory, with the blocks that another process has appended. If the new blocks exceed
+     * the reserved memory, the tree is instead reloaded from its files, which the other process has extended. Never
+     * throws: after a failure the tree is unavailable, but the ledger still works.
      *
      * @param head the head of the read-only ledger
      */
@@ -277,14 +277,15 @@ public final class LedgerTree implements Closeable {
     }
 
     /**
-     * Rebuilds the missing parts of the tree's files, or all of them if they are corrupt. Meanwhile the tree rejects
-     * all requests, but blocks can still be appended to the ledger.
+     * Rebuilds the missing parts of the tree's files, or the whole tree if the files are corrupt. Meanwhile the tree
+     * rejects all requests, but blocks can still be appended to the ledger.
      *
-     * <p>Threading: one thread at a time, which must be the one that calls {@link Ledger#recordTree}.
+     * <p>Threading: one thread at a time, which must be the thread that calls {@link Ledger#recordTree}.
      *
      * @param head returns the ledger's current head
      * @param appending the lock that every thread holds while it appends to the ledger
-     * @param cancelled polled regularly, without that lock. It may do other work before it returns
+     * @param cancelled polled regularly, and may do other work before it returns. It is not polled while
+     *     {@code appending} is held, unless thousands of blocks were appended just before
      * @throws CancellationException if {@code cancelled} returned true
      * @throws CorruptionException if the ledger is corrupt, so that rebuilding cannot succeed
      * @throws IOException if the files still cannot be read or written
@@ -361,7 +362,7 @@ public final class LedgerTree implements Closeable {
         }
     }
 
-    /** Returns the failure because of which the tree rejects requests, or null if the tree is available. */
+    /** Returns the failure that has made the tree reject requests, or null if the tree is available. */
     public @Nullable IOException failure() {
         return failure;
     }

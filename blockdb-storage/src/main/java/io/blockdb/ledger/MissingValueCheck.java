@@ -11,7 +11,8 @@ import java.nio.ByteBuffer;
  * missing or partly overwritten is not corruption if a later entry of {@code _erasures} erased it. A missing unsalted
  * value is always corruption.
  *
- * <p>The state is three sparse bitmaps, which take three bits for each entry near an erased value.
+ * <p>The state is three sparse bitmaps of sequence numbers, so only the ranges that contain missing or erased values
+ * take memory.
  *
  * <p>Threading: not thread-safe.
  */
@@ -129,8 +130,8 @@ public final class MissingValueCheck {
     }
 
     /**
-     * Returns the number of erased values that are not known to be overwritten: they are still wholly or partly on
-     * disk, or their blocks were not checked.
+     * Returns the number of erased values that are not known to be overwritten. Such a value is still wholly or partly
+     * on disk, or is in a block that was not checked.
      */
     long erasedNotGone() {
         return erased.stream().filter(each -> !overwritten.contains(each)).count();

@@ -57,9 +57,9 @@ public final class PackedSegments {
     }
 
     /**
-     * Returns the header and authors of the block that contains {@code sequence}, without decompressing its entries.
-     * Returns null unless the block is in a compressed segment that stores them separately. The sequence must be in the
-     * ledger.
+     * Returns the header and authors of the block that contains {@code sequence}, without decompressing the block's
+     * entries. Returns null unless the block is in a compressed segment that can supply both without the entries. The
+     * sequence must be in the ledger.
      */
     public @Nullable BlockOutline outline(long sequence) throws IOException {
         try (Segment segment = pool.acquire(pool.segmentOfSequence(sequence))) {

@@ -40,8 +40,8 @@ public final class PreparedBlock {
 
     /**
      * Returns whether {@code block} consists of exactly the prepared entries, optionally followed by one entry without
-     * a value. That allows for the entry of the batch's request id, which cannot be prepared because it contains the
-     * block's timestamp.
+     * a value. The extra entry records the batch's request id. It cannot be prepared, because it depends on the block's
+     * timestamp.
      */
     @SuppressWarnings("ReferenceEquality") // Unchanged entries are the very objects that the writer prepared.
     public boolean matches(List<BlockEntry> block) {

@@ -150,8 +150,8 @@ final class SalvageReader implements Closeable {
     }
 
     /**
-     * Returns the highest count of synced blocks in any intact frame head at or after {@code offset}, or 0 if there is
-     * no such head.
+     * Returns how many blocks were synced according to the intact frame heads at or after {@code offset}: the highest
+     * of their durable_blocks fields, or 0 if there is no such head.
      */
     long durableBlocksBehind(long offset) throws IOException {
         SegmentReader frames = reader;

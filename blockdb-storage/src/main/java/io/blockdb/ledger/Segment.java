@@ -70,8 +70,8 @@ final class Segment implements Closeable {
     private int valuesRead;
 
     /**
-     * The length of the compressed file when it was last mapped, or 0. A different {@link SegmentFile#packedSize} means
-     * that the file was replaced.
+     * The length of the compressed file when it was last mapped, or 0 if no compressed file is mapped. If
+     * {@link SegmentFile#packedSize} differs from a non-zero value, the file has been replaced since.
      */
     private volatile long packedSizeMapped;
 
@@ -111,8 +111,8 @@ final class Segment implements Closeable {
     }
 
     /**
-     * Prefetches only the first page of a segment. Linux would otherwise treat the header's read at offset 0 as the
-     * start of a sequential scan, and fetch four pages.
+     * Prefetches only the first page of a segment. Linux would otherwise treat the read of the header, at offset 0, as
+     * the start of a sequential scan, and fetch four pages.
      */
     private static void prefetchHeader(FileSystem fileSystem, Path path) {
         try (MappedFile mapped = fileSystem.map(path)) {
@@ -248,7 +248,8 @@ final class Segment implements Closeable {
         }
         int lengthMax = ValueFrameFormat.lengthMax(location.valueLength(), location.saltLength());
         byte[] bytes = lengthMax <= BUFFER_LENGTH ? BUFFER.get() : new byte[lengthMax];
-        // Requiring only the head is enough: a compressed segment then decompresses and returns the whole value frame.
+        // It is enough to require the value frame's head. A compressed segment then decompresses the whole value frame,
+        // and returns all of it.
         int length = lookUp(location.offset(), bytes, ValueFrameFormat.HEAD_LENGTH, lengthMax);
         if (length < ValueFrameFormat.HEAD_LENGTH) {
             throw new CorruptionException(name, location.offset(), lengthMax, "the segment ends before this value");
@@ -329,8 +330,8 @@ final class Segment implements Closeable {
             return false;
         }
         try {
-            // copy() omits the slow check for an unreadable page. confirms() makes that check, which covers the copy
-            // too.
+            // copy() omits the slow check for an unreadable page. confirms() then makes that check once, for its own
+            // read and for the copy.
             mapped.copy(offset, target, 0, length);
             return confirms(mapped);
         } catch (IOException | InternalError e) {

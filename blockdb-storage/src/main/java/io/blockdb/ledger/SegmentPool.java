@@ -47,7 +47,10 @@ final class SegmentPool implements AutoCloseable {
 
     private boolean closed;
 
-    /** The direct I/O handle of the last segment that {@link #keepUncached} has saved for reuse, or null. */
+    /**
+     * The ledger's last segment, opened for direct I/O, which {@link #keepUncached} has saved for reuse. Null if none
+     * is saved.
+     */
     @GuardedBy("this")
     private @Nullable Segment uncached;
 
@@ -98,8 +101,9 @@ final class SegmentPool implements AutoCloseable {
     }
 
     /**
-     * Updates the number of the last segment in a read-only ledger. When the number changes, closes all open segments,
-     * because a file that the writing process has replaced occupies disk space until it is closed.
+     * Updates the number of the last segment in a read-only ledger. When the number changes, all open segments are
+     * closed. The writing process may have replaced their files, and a replaced file occupies disk space for as long as
+     * it is open.
      */
     void follow(long number) throws IOException {
         if (number != last) {
@@ -149,12 +153,12 @@ final class SegmentPool implements AutoCloseable {
     }
 
     /**
-     * Takes back a segment from {@link #openUncached}. The ledger's last segment stays open for the next call, which
-     * saves a disk read. Any other is closed.
+     * Takes back a segment from {@link #openUncached}. The ledger's last segment stays open for the next
+     * {@code openUncached}, which saves a disk read. Any other segment is closed.
      */
     void keepUncached(Segment segment) throws IOException {
-        // Close a sealed segment without this pool's monitor, because install() may hold it while waiting for this file
-        // to be closed.
+        // Close a sealed segment without taking this pool's monitor. install() may be holding the monitor while it
+        // waits for this file to be closed.
         if (segment.number() != last || !segment.isDirect()) {
             segment.close();
             return;
@@ -210,8 +214,8 @@ final class SegmentPool implements AutoCloseable {
             retire(number);
             return;
         }
-        // The last running read closes the file, and the rename retries until then. The monitor keeps new reads from
-        // reopening the file.
+        // The file is closed when its last reader finishes, and the rename retries until then. The monitor keeps new
+        // readers from reopening the file.
         synchronized (this) {
             retire(number);
             replacement.install(erasable, undecided);
@@ -290,8 +294,11 @@ final class SegmentPool implements AutoCloseable {
     }
 
     /**
-     * Checks that a segment continues the chain at {@code end}, where the previous segment ends, and has the ledger id
-     * of that segment's header {@code before}.
+     * Checks that a segment continues the chain where the previous segment ends, and that both belong to the same
+     * ledger.
+     *
+     * @param before the previous segment's header
+     * @param end the point at which the previous segment ends
      */
     static void checkFollows(Segment segment, SegmentFormat.Header before, LedgerPoint end) throws CorruptionException {
         SegmentFormat.Header header = segment.header();

@@ -260,7 +260,8 @@ final class SegmentReader {
 
     /**
      * Creates the exception for a frame at {@code offset} that does not continue the frame at {@code before} (-1 if
-     * there is none). First decodes both, which throws a more specific exception if one is corrupt.
+     * there is no earlier frame). Both frames are decoded first, so that a corrupt frame causes a more specific
+     * exception.
      */
     private CorruptionException discontinuity(long before, long offset, long height, long sequence) throws IOException {
         if (before >= 0) {

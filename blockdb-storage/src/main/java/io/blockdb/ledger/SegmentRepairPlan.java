@@ -18,10 +18,10 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The planned repair of one corrupt segment. The result keeps the segment's own bytes, with a new header or seal where
- * necessary, and with blocks from a backup copy, whose erased values are blanked. {@link #write} creates the repaired
- * segment in a temporary file, and {@link #install} atomically replaces the corrupt one. The caller must save the
- * corrupt segment first.
+ * The planned repair of one corrupt segment. The repaired segment keeps the original bytes, but gets a new header or
+ * seal, or blocks from a backup copy, where necessary. Values in those blocks that have been erased since the backup
+ * are blanked. {@link #write} creates the repaired segment in a temporary file, and {@link #install} atomically
+ * replaces the corrupt file. The caller must save the corrupt file first.
  *
  * <p>The segment and its copy may each be compressed, because a compressed file reads as its original bytes. The
  * repaired file is not compressed.

@@ -18,12 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Appends frames to the ledger's last segment, and seals it when it is full.
+ * Appends frames to the ledger's last segment, and seals the segment when it is full.
  *
- * <p>While fsyncs are frequent and small, the file is preallocated with zeros. An fsync within the existing length
- * writes only the frame, whereas one after the file has grown must also commit the file system's journal. Zeros are
- * added when a frame extends beyond the existing ones, so only one of many fsyncs has to write them. Their number is at
- * most the number of bytes in the recent small fsyncs, and none are written while fsyncs are large. Readers treat
+ * <p>While fsyncs are frequent and small, the file is preallocated with zeros. An fsync then writes only the frame. If
+ * the file had grown instead, the fsync would also have to commit the file system's journal. More zeros are added when
+ * a frame extends beyond the preallocated range, so only one of many fsyncs has to write zeros. Each preallocation is
+ * at most as large as the recent small fsyncs together, and there is none while fsyncs are large. Readers treat
  * trailing zeros as the end of the data, so correctness does not depend on preallocation.
  *
  * <p>Measured on ext4, for write and fsync together: a frame of 352 bytes takes 42 µs in a growing file and 28 µs in a

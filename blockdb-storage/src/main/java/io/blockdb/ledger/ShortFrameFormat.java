@@ -270,8 +270,8 @@ final class ShortFrameFormat {
         private static final int EXPIRES_AT = 16;
 
         /**
-         * The offset in leaf data of the low byte of the author's length. The next three constants are the same for the
-         * other lengths.
+         * The offset in leaf data of the low byte of the author's length. The next three constants give that offset for
+         * the lengths of the table name, the key and the value.
          */
         private static final int AUTHOR_LENGTH = 5;
 

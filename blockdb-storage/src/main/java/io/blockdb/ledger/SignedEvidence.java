@@ -12,8 +12,8 @@ import java.io.IOException;
 public interface SignedEvidence {
     /**
      * Returns the number of signed blocks if that exceeds {@code blocks}, and otherwise any number up to
-     * {@code blocks}. Recovery calls this once it has found the apparent end of the ledger, so the signature needs
-     * checking only if it matters.
+     * {@code blocks}. An implementation therefore needs to verify the checkpoint's signature only if the checkpoint
+     * covers more blocks than recovery has found.
      *
      * @param blocks the number of blocks that recovery has found
      * @throws IOException if the signed checkpoint cannot be read

@@ -79,10 +79,10 @@ final class TailScan {
 
     /**
      * Returns a synced point near the end of a segment, so that recovery need not scan the earlier frames for torn
-     * writes. Probes frames at doubling distances from the end, until a later frame's durable_blocks covers the probed
-     * one.
+     * writes. It probes frames at doubling distances from the end. It stops at the first probed frame that was synced
+     * according to the durable_blocks field of a frame probed before.
      *
-     * @return {@code start} if no later such point is found, or if a probed frame is invalid
+     * @return {@code start} if no such point is found after it, or if a probed frame is invalid
      */
     static LedgerPoint lateStart(Segment segment, LedgerPoint start) throws IOException {
         SegmentReader reader = new SegmentReader(segment, SegmentReader.SMALL_WINDOW);

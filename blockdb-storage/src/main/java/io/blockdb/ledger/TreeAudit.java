@@ -19,11 +19,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies the files of the ledger's Merkle tree. It recomputes them from the block hashes, which the caller adds in
- * ledger order, and reports every difference. Only the part that {@code STATE} records is compared. Later data is not
- * valid yet, and is rewritten after a crash.
+ * Verifies the files of the ledger's Merkle tree. The caller adds the block hashes in ledger order, and the audit
+ * recomputes the tree from them and reports every difference. Only the part that {@code STATE} records is compared.
+ * Later data is not valid yet, and is rewritten after a crash.
  *
- * <p>The audit shares no memory with an open database, but can run concurrently with one, because the recorded part
+ * <p>The audit shares no memory with an open database. It can run while the database is open, because the recorded part
  * never changes.
  *
  * <p>Threading: not thread-safe.
@@ -135,8 +135,10 @@ public final class TreeAudit implements Closeable {
         }
 
         /**
-         * Computes this level's part of the tree's right edge, by combining the hashes of its incomplete group with
-         * {@code right}, the root of all later leaves. Null stands for no leaves.
+         * Returns the Merkle root of this level's incomplete group of hashes together with all later leaves, or null if
+         * there are neither.
+         *
+         * @param right the root of the later leaves, from the levels below; null if there are none
          */
         private @Nullable Hash edge(@Nullable Hash right) {
             Hash hash = right;

@@ -44,8 +44,8 @@ final class TreeNodes implements Closeable {
     private static final int INNER_GROUPS_KEPT = 4096;
 
     /**
-     * The index at which each height begins in a cached group's array, which has 16 nodes of relative height 0,
-     * followed by 8, 4 and 2 inner nodes.
+     * Where the nodes of each height begin in a cached group's array, counted in hashes. The array has the group's 16
+     * stored nodes, followed by the 8, 4 and 2 inner nodes above them.
      */
     private static final int[] BEGIN = {0, 16, 24, 28};
 
@@ -161,7 +161,7 @@ final class TreeNodes implements Closeable {
 
     /**
      * Stops the computation of upper levels, so that a rebuild can take over the files. The caller must also stop
-     * appending leaves, which would still write.
+     * appending leaves, because an append can still write to a file.
      */
     void retire() {
         synchronized (growLock) {
@@ -279,7 +279,7 @@ final class TreeNodes implements Closeable {
 
     /**
      * Returns the Merkle root of the leaves from {@code from} (inclusive) to {@code to} (exclusive). {@code from} must
-     * be a multiple of the size of the range's largest perfect subtree.
+     * be a multiple of the largest power of two that does not exceed {@code to - from}.
      */
     private Hash range(long from, long to) throws IOException {
         long length = to - from;

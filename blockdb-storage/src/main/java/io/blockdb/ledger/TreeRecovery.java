@@ -16,12 +16,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the ledger's Merkle tree up to the head of the ledger, when the ledger is opened or after the tree's files
- * could not be written.
- *
+ * Brings the ledger's Merkle tree up to the head of the ledger. This runs when the ledger is opened, and when a failed
+ * or corrupt tree is repaired.
  * <ol>
- *   <li>The {@code STATE} file is compared with the ledger, and the hashes at the tree's right edge with the root in
- *       that file.
+ *   <li>The {@code STATE} file is compared with the ledger. The root in that file is compared with the root that the
+ *       tree's stored hashes yield.
  *   <li>The blocks after the recorded point are added by hashing their headers. Their chain must start at the recorded
  *       block and end at the head.
  *   <li>If anything does not match, {@code STATE} is deleted and the whole tree is rebuilt from the ledger.

@@ -71,8 +71,8 @@ public final class ValueBatch {
                 files[i] = segment.name();
                 maps[i] = segment.mapWith(location.offset(), length);
             }
-            // Copy the frame heads first, to learn each stored length. A compressed value is shorter than its location
-            // states.
+            // Copy the frame heads first, to learn each value's stored length. The location has only the uncompressed
+            // length, which may be larger.
             if (MappedFile.getAll(maps, offsets, frames, lengths, number)) {
                 for (int i = 0; i < number; i++) {
                     int lengthMax = ValueFrameFormat.lengthMax(locations[i].valueLength(), 0);

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("ByteBufferBackingArray") // Each ByteBuffer here wraps a whole array.
 record ChunkHead(int length, int blocks, int entries, int bodiesCrc, List<Column> columns, List<ValueSlot> slots) {
     /**
-     * The maximum length in bytes of each of these: a chunk's bodies, its uncompressed columns together, and one
-     * block's inline values. It bounds a reader's memory.
+     * The limit in bytes that applies separately to a chunk's bodies (its bytes other than value frames), to the total
+     * of its uncompressed columns, and to one block's inline values. It bounds a reader's memory.
      */
     static final int BODIES_LENGTH_MAX = 4 << 20;
 
@@ -215,8 +215,9 @@ record ChunkHead(int length, int blocks, int entries, int bodiesCrc, List<Column
     }
 
     /**
-     * Parses and validates the lengths that describe one slot. The caller has already read the distance that yields
-     * {@code start}, the value frame's offset.
+     * Parses and validates the lengths that describe one slot.
+     *
+     * @param start the offset of the value's frame in the segment, which the caller has already parsed
      */
     private static ValueSlot parseSlot(ByteReader in, long start, int at, long end) throws CorruptionException {
         int length = 8 * in.varint(LENGTH_MAX, "length of a value's frame");

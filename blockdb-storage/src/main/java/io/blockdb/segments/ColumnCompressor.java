@@ -15,8 +15,8 @@ final class ColumnCompressor implements AutoCloseable {
     private static final int LENGTH_MIN = 8 << 10;
 
     /**
-     * Each column is compressed both with full Deflate and with Huffman coding alone in one of this many chunks, to
-     * compare the sizes.
+     * The sampling interval, in chunks. In a sampled chunk, a column is compressed both with full Deflate and with
+     * Huffman coding alone, to compare the sizes.
      */
     private static final int SAMPLE_INTERVAL = 32;
 
@@ -53,8 +53,9 @@ final class ColumnCompressor implements AutoCloseable {
     }
 
     /**
-     * Returns whether LZ4 finds enough repetition in a column to compress it, which takes a fraction of Deflate's time.
-     * A chunk can differ from the last sample, because all tables share the columns.
+     * Returns whether LZ4 finds enough repetition in a column to compress it. This test takes a fraction of Deflate's
+     * time. It is needed because all tables share the columns, so a chunk's data can differ from that of the last
+     * sampled chunk.
      */
     private static boolean hasRepeats(ByteWriter content) {
         return Lz4.compress(content.array(), 0, content.size(), new byte[Lz4.bound(content.size())], 0) > 0;

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("ByteBufferBackingArray") // Each ByteBuffer here wraps a whole array.
 final class ColumnReader {
     /**
-     * The extra bytes in the output buffer. A short frame is first built as a full frame, which is longer by less than
-     * this.
+     * The number of extra bytes in the output buffer. A short frame is first built as a full frame, and the difference
+     * between their lengths is less than this.
      */
     private static final int SPARE_LENGTH = 256;
 
@@ -94,8 +94,9 @@ final class ColumnReader {
     }
 
     /**
-     * Returns the header and authors of the chunk's first block, or null if its Merkle root is not stored. Also returns
-     * null for a short frame, because verification would not check a root that is stored for one.
+     * Returns the header and authors of the chunk's first block, or null if the block's Merkle root is not stored. Also
+     * returns null for a short frame. Reconstructing a short frame does not use the stored root, so verification would
+     * not detect a wrong root.
      */
     @Nullable
     BlockOutline outline() throws CorruptionException {

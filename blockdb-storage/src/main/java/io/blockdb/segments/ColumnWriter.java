@@ -32,8 +32,8 @@ final class ColumnWriter {
     static final int NEW_POSITION = 8;
 
     /**
-     * The minimum number of entries for which a block's Merkle root is stored. It then costs few bytes per entry, and
-     * saves a reader half of its hashing.
+     * The minimum number of entries for which a block's Merkle root is stored. With that many entries, the root costs
+     * few bytes per entry, and saves a reader half of its hashing.
      */
     private static final int ENTRIES_FOR_ROOT = 16;
 

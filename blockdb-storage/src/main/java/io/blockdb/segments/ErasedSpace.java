@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks an upper bound on the bytes that erased values still occupy in each segment, as a hint for space reclamation.
- * It is persisted in {@code ledger/ERASED}: a magic, the CRC32C of the rest, and pairs of segment number and byte
- * count. If that file is missing or corrupt, all segments count as {@link #UNKNOWN} and are measured again.
+ * The counts are persisted in {@code ledger/ERASED}: a magic, the CRC32C of the rest, and pairs of segment number and
+ * byte count. If that file is missing or corrupt, all segments count as {@link #UNKNOWN} and are measured again.
  *
  * <p>Threading: thread-safe.
  */

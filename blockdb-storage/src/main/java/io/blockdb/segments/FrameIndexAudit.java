@@ -21,7 +21,7 @@ public final class FrameIndexAudit {
     private final Path ledger;
     private final List<CorruptionException> findings = new ArrayList<>();
 
-    /** The comparisons with the current segment's index files that have found no error so far. */
+    /** One comparison for each index file of the current segment. A comparison is removed at its first error. */
     private final List<Comparison> comparisons = new ArrayList<>();
 
     private boolean lastWasRead;
@@ -37,7 +37,7 @@ public final class FrameIndexAudit {
         final FrameIndexFile file;
         final FrameIndexFile.Content content;
 
-        /** The index in the file's list of the first entry that has not been compared yet. */
+        /** The position in {@code content.frames()} of the first entry that has not been compared yet. */
         int next;
 
         Comparison(FrameIndexFile file, FrameIndexFile.Content content) {
@@ -61,7 +61,7 @@ public final class FrameIndexAudit {
     }
 
     /**
-     * Starts comparing a segment with its index files, and checks that they belong to it.
+     * Starts comparing a segment with its index files, and checks that those files were made for this segment.
      *
      * @param first the segment's first frame
      * @param from the offset at which the scan starts. Index entries before it are not compared

@@ -6,9 +6,9 @@ import io.blockdb.proof.BlockHeader;
 import java.util.zip.CRC32C;
 
 /**
- * The field offsets of the segment header and frames that a compressed segment reproduces. The package {@code ledger}
- * defines those formats. The constants are duplicated here because they are part of the compressed format, which must
- * not change when a later release writes other frames.
+ * The field offsets within a segment's header and frames, which a compressed segment must reproduce. The package
+ * {@code ledger} defines those formats. The constants are duplicated here because they are part of the compressed
+ * format, which must not change when a later release writes other frames.
  */
 final class Frames {
     static final int SEGMENT_HEADER_LENGTH = 96;

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * Reads a compressed ("packed") segment file as the original segment, byte for byte. docs/internals/formats.md defines
  * the format.
  *
- * <p>Corrupt ranges read as {@link SegmentLayout#UNKNOWN}. A corrupt slot loses one value, a corrupt column loses its
- * chunk's bytes other than value frames, and a corrupt chunk head loses the whole chunk. Corruption of one header copy
- * or of the chunk table loses nothing, and {@link #checkSpareParts} detects it.
+ * <p>Corrupt ranges read as {@link SegmentLayout#UNKNOWN}. A corrupt slot loses one value. A corrupt column loses
+ * everything in its chunk except the value frames, and a corrupt chunk head loses the whole chunk. Corruption of one
+ * header copy or of the chunk table loses nothing, and {@link #checkSpareParts} detects it.
  *
  * <p>Threading: thread-safe if the underlying file is.
  */
@@ -122,8 +122,8 @@ final class PackedFile implements SegmentLayout {
 
         private void readChunk(int number, ChunkHead.Placed chunk) throws IOException {
             List<ValueSlot> slots = chunk.head().slots();
-            // The segment offset that corresponds to index 0 of the chunk's bodies. The bodies omit value frames, so it
-            // advances by the length of each value frame that is passed.
+            // Subtracting origin from a segment offset gives the index in the chunk's bodies (its bytes other than
+            // value frames). So origin grows by the length of each value frame that is passed.
             long origin = chunk.offset();
             int first = 0;
             for (; first < slots.size() && slots.get(first).end() <= next; first++) {
@@ -263,8 +263,8 @@ final class PackedFile implements SegmentLayout {
     }
 
     /**
-     * Decompresses the next chunks from {@code offset} on in parallel, into the cache, and returns the offset at which
-     * to call this again. Only the calling thread reads the file, and no work outlives the call.
+     * Decompresses the next chunks from {@code offset} on, in parallel, and adds them to the cache. Returns the offset
+     * at which to call this again. Only the calling thread reads the file, and no work outlives the call.
      */
     long unpackAhead(long offset) throws IOException {
         // Evict this file's earlier chunks. Otherwise each garbage collection would copy a full cache of chunks that
@@ -400,8 +400,8 @@ final class PackedFile implements SegmentLayout {
     }
 
     /**
-     * Verifies the redundant parts of the file, whose corruption reads tolerate: its length, both header copies, and
-     * the chunk table.
+     * Verifies the file's length, both header copies, and the chunk table. These parts are redundant, so ordinary reads
+     * do not report their corruption.
      */
     void checkSpareParts(String name) throws IOException {
         try {

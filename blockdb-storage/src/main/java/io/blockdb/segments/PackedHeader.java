@@ -9,12 +9,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The header of a compressed segment file, which every read needs. The file stores it at its start and again at its
- * end, so that one corrupt spot cannot lose the whole segment. Each copy includes the <i>preface</i>: the original
- * segment's header and the Deflate dictionary.
+ * The header of a compressed segment file. Every read needs the header, so it is stored both at the start and at the
+ * end of the file, and one corrupt spot cannot lose the whole segment. Each copy includes the <i>preface</i>: the
+ * original segment's header and the Deflate dictionary.
  *
- * <p>A compressed file always has an odd length, and a plain sealed or thin file an even one. So a value at the end of
- * such a file is never mistaken for the second copy.
+ * <p>A compressed file always has an odd length, whereas a thin file or a plain sealed segment has an even length. So a
+ * value at the end of an uncompressed file is never mistaken for the second header copy.
  */
 final class PackedHeader {
     static final int LENGTH = 96;

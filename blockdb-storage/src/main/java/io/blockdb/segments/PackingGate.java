@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Provides mutual exclusion, per segment, between compression ("packing") and the other work that modifies a sealed
  * segment: erasure and space reclamation. Compression is slow and not urgent, so it polls {@link #isWanted}, and aborts
- * when the other work needs its segment. Work on other segments never waits.
+ * when the other work needs the same segment. Work on other segments never waits.
  *
  * <p>Threading: thread-safe. Only one thread at a time may compress.
  */
@@ -28,7 +28,8 @@ public final class PackingGate {
     private @Nullable IOException renameSyncFailure;
 
     /**
-     * Waits until a segment is not being compressed, and excludes compression from it until the result is closed.
+     * Waits until a segment is not being compressed, and keeps it from being compressed until the returned handle is
+     * closed.
      *
      * @throws IOException if the gate has been {@link #shut}
      */

@@ -36,10 +36,10 @@ public final class SegmentFile implements UncachedFile {
     private boolean closed;
 
     /**
-     * One open instance of the segment's file, which is exchanged when the file is replaced.
+     * The open handles on the segment's current file. A new instance is created when that file is replaced.
      *
-     * @param cached checks the header after each read, through the page cache. It is the same as {@code data} unless
-     *     reads bypass that cache
+     * @param cached reads through the page cache, to check the header after each read. It is the same as {@code data}
+     *     unless reads bypass that cache
      * @param layout maps segment offsets to file positions; null for a plain file
      */
     private record Handle(
@@ -267,8 +267,8 @@ public final class SegmentFile implements UncachedFile {
     }
 
     /**
-     * Returns the header and authors of the block that contains {@code sequence}, without decompressing its entries.
-     * Returns null unless the file is compressed and stores them separately.
+     * Returns the header and authors of the block that contains {@code sequence}, without decompressing the block's
+     * entries. Returns null unless the file is compressed and can supply both without the entries.
      */
     public @Nullable BlockOutline outline(long sequence) throws IOException {
         return ifPacked(file -> file.outline(sequence));
@@ -291,8 +291,8 @@ public final class SegmentFile implements UncachedFile {
     }
 
     /**
-     * Returns the first frame of the chunk in which the block that covers a segment offset begins. Returns null if the
-     * file is not compressed.
+     * Finds the block that covers a segment offset, and returns the first frame of the chunk in which that block
+     * begins. Returns null if the file is not compressed.
      */
     public FrameIndex.@Nullable Start chunkAtOffset(long offset) throws IOException {
         return ifPacked(file -> {
@@ -327,8 +327,8 @@ public final class SegmentFile implements UncachedFile {
     }
 
     /**
-     * Verifies the redundant parts of a compressed file, whose corruption reads tolerate: its length, both header
-     * copies, and the chunk table. Does nothing for other files.
+     * Verifies a compressed file's length, both header copies, and the chunk table. These parts are redundant, so
+     * ordinary reads do not report their corruption. Does nothing for other files.
      *
      * @param name the file's name, for messages
      */

@@ -33,15 +33,15 @@ public final class SegmentReplacement {
         this.fileSystem = fileSystem;
         this.segment = segment;
         this.directory = Objects.requireNonNull(segment.getParent());
-        // Every release with erasure removes leftovers under these two names, so compression uses them too.
+        // Erasures in every release remove leftover files with these two suffixes. So compression uses "-thin" too.
         this.fresh = segment.resolveSibling(segment.getFileName() + "-thin");
         this.old = segment.resolveSibling(segment.getFileName() + "-old");
     }
 
     /**
      * Returns whether the segment is a symbolic link, and so must not be replaced. Copies of the directory may link to
-     * the same file, and no link count reveals them. Wiping that file would destroy those copies, and leaving it behind
-     * would put its values out of reach of erasures.
+     * the same target file, and no link count reveals them. Wiping the target would destroy those copies. Keeping the
+     * target would leave values in a file that erasures no longer reach.
      */
     public boolean isSymbolicLink() throws IOException {
         return fileSystem.linkTarget(segment) != null;
@@ -49,7 +49,8 @@ public final class SegmentReplacement {
 
     /**
      * Gives a new file the segment's owner, group and permissions, so that the server can erase values in a file that
-     * root has written. If that is denied, restricts the new file's permissions to at most the segment's.
+     * root has written. If those attributes cannot be copied, the new file's permissions are restricted to at most the
+     * segment's.
      */
     public static void keepAccess(FileSystem fileSystem, Path segment, Path fresh) throws IOException {
         try {
@@ -79,8 +80,8 @@ public final class SegmentReplacement {
         if (SegmentFile.hasDamagedLayout(fileSystem, segment)) {
             throw new CorruptionException(segment.toString(), 0, 0, "the file is damaged. Run 'verify --repair'");
         }
-        // Fail early if the segment is not writable. removeCopies() must be able to wipe it, or a new file with the
-        // same permissions.
+        // Fail early if the segment is not writable. removeCopies() will have to wipe either the old file or the new
+        // one, which gets the same permissions.
         fileSystem.openForWriting(segment).close();
         try (WritableFile out = fileSystem.create(fresh)) {
             keepAccess(fileSystem, segment, fresh);
@@ -136,7 +137,8 @@ public final class SegmentReplacement {
 
     /**
      * Renames the replacement over the segment, and syncs the directory. An old file with erasable values is kept under
-     * a hard link, for {@link #removeCopies} to wipe. If no link can be made, it is wiped at once.
+     * a hard link, for {@link #removeCopies} to wipe. If no link can be made, the old file is wiped at once, unless a
+     * backup shares it.
      *
      * @param erasable whether the segment has a salted value. If not, the old file is only unlinked, and never
      *     overwritten: a backup may share it through a hard link, which not every system reports
@@ -144,8 +146,8 @@ public final class SegmentReplacement {
      *     would leave
      */
     public void install(boolean erasable, Consumer<IOException> undecided) throws IOException {
-        // Linking can fail on a full disk even though the file already has another hard link. That link is a backup,
-        // and must not be wiped.
+        // A failed link() does not prove that the file has no other hard link, because it also fails on a full disk.
+        // Another link belongs to a backup, which must not be wiped.
         boolean wipeAtOnce = erasable && !fileSystem.link(segment, old) && !fileSystem.hasOtherNames(segment);
         try (WritableFile oldFile = wipeAtOnce ? fileSystem.openForWriting(segment) : null) {
             fileSystem.syncDirectory(directory);
@@ -178,8 +180,8 @@ public final class SegmentReplacement {
         for (Path copy : List.of(old, fresh)) {
             if (fileSystem.exists(copy)) {
                 fileSystem.syncDirectory(directory);
-                // Do not wipe a file with the segment's length, which may be a hard link to the segment itself, or a
-                // file with another link, which belongs to a backup.
+                // Do not wipe a file that has the segment's length, because it may be a hard link to the segment
+                // itself. Do not wipe a file that has another hard link either, because a backup shares it.
                 if (fileSystem.size(copy) != fileSystem.size(segment) && !fileSystem.hasOtherNames(copy)) {
                     try (WritableFile out = fileSystem.openForWriting(copy)) {
                         wipe(out);
@@ -192,8 +194,9 @@ public final class SegmentReplacement {
     }
 
     /**
-     * Overwrites a file with zeros, syncs it, and truncates it. The header is zeroed first, so that {@link SegmentFile}
-     * readers notice. Truncating frees the space even while readers have the file open.
+     * Overwrites a file with zeros, syncs it, and truncates it to the length of its headers. The headers are zeroed
+     * first, so that {@link SegmentFile} readers notice. Truncating frees the space even while readers have the file
+     * open.
      */
     private static void wipe(WritableFile out) throws IOException {
         byte[] zeros = new byte[PIECE];

@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("ByteBufferBackingArray") // Each ByteBuffer here wraps a whole array.
 record ValueSlot(long offset, int length, int rawLength, boolean salted, int at, int storedLength) {
     /**
-     * The state of a slot that stores the value exactly as its frame does. The states are part of the file format, so
-     * they must never change. None is 0, so that a zeroed disk sector is not mistaken for an erasure.
+     * The slot state for a value that is stored exactly as in its frame. This and the following states are part of the
+     * file format, so they must never change. No state is 0, so that a zeroed disk sector is not mistaken for an
+     * erasure.
      */
     private static final byte UNCHANGED = 1;
 

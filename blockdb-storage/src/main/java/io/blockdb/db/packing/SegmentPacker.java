@@ -44,8 +44,8 @@ public final class SegmentPacker {
     private static final int SLICE_BYTES = 128 << 10;
 
     /**
-     * The maximum ratio of pause time to working time. Compression pauses this much while writers add about a thousand
-     * entries per second or more.
+     * The maximum ratio of pause time to working time. The pauses reach this limit when writers add about a thousand
+     * entries per second.
      */
     private static final int PAUSE_RATIO_MAX = 30;
 
@@ -88,8 +88,8 @@ public final class SegmentPacker {
     private volatile boolean enabled;
 
     /**
-     * Whether the {@code PACKED} marker and the {@code HEAD} file have been written since opening, which makes releases
-     * without compression reject the ledger. Guarded by {@link #working}.
+     * Whether the {@code PACKED} marker and the {@code HEAD} file have been written since the database was opened. Once
+     * they are, releases without compression reject the ledger. Guarded by {@link #working}.
      */
     private boolean marked;
 
@@ -150,8 +150,8 @@ public final class SegmentPacker {
      * Starts background compression if it is enabled. An explicit setting is stored in the ledger directory, and
      * {@link Packing#AUTO} keeps the stored choice. Does nothing in a read-only database.
      *
-     * @param byDefault whether {@link Packing#AUTO} enables compression, as for a new ledger, which no older release
-     *     has to open
+     * @param byDefault whether {@link Packing#AUTO} enables compression instead. That suits a new ledger, because no
+     *     older release will have to open it
      */
     public void start(boolean byDefault) throws IOException {
         if (options.readOnly()) {
@@ -182,8 +182,8 @@ public final class SegmentPacker {
     }
 
     /**
-     * Waits until no other thread is compressing a segment. Call this after stopping the background task, which also
-     * cancels a running {@link #packAll}.
+     * Waits until no other thread is compressing a segment. Stop the background task first, because that is what
+     * cancels a running compression, including that of {@link #packAll}.
      */
     @SuppressWarnings("LockNotBeforeTry") // Nothing runs under the lock, so no try block is needed.
     public void stop() {
@@ -367,7 +367,8 @@ public final class SegmentPacker {
         if (state.writableBytes() >= bytes + FREE_SPACE_MARGIN) {
             return;
         }
-        // Asking for more than is free releases the space of replaced segments that are still memory-mapped.
+        // Request more space than is free. That makes usableSpace() unmap replaced segments, whose files still occupy
+        // disk space.
         long unused = fileSystem.usableSpace(directory, fileSystem.usableSpace(directory) + bytes + FREE_SPACE_MARGIN);
         if (state.writableBytes() < bytes + FREE_SPACE_MARGIN) {
             throw new GivenUp(Result.NO_ROOM);

@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
 record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to, Consumer<String> warnings) {
     private static final int PAGE_MIN = 8;
 
-    /** The number of examined entries after which a page of totals ends instead of continuing with the next shard. */
+    /**
+     * The number of examined entries after which a page of a diff's counts and sums ends, instead of continuing with
+     * the next shard.
+     */
     private static final long EXAMINED_MAX = 200_000;
 
     DiffPage run(DiffQuery query) throws IOException {
@@ -55,8 +58,8 @@ record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to, 
     }
 
     /**
-     * Emits a warning for each event of a change that the filter excludes but that may still be relevant, because the
-     * event is attributed to several users or references (see {@link JointAuthors}).
+     * Warns of each event of a change that the filter excludes although the event may be relevant. Such an event is
+     * attributed to several users or references at once (see {@link JointAuthors}).
      */
     static void warnOf(RecordChange change, ActivityQuery filter, Consumer<String> warnings) {
         for (RecordChange.Event event : change.events()) {
@@ -83,8 +86,8 @@ record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to, 
     }
 
     /**
-     * Runs a call whose filters release 0.3.0 does not support, and adds upgrade advice if the call is not served.
-     * There is no fallback, because the older calls would ignore the filters.
+     * Runs a call with filters that release 0.3.0 does not support. If the other member does not serve the call, adds
+     * upgrade advice to the exception. There is no fallback, because the older calls would ignore the filters.
      */
     static <R> R withNewFilter(Task<R> call) throws IOException {
         try {
@@ -124,8 +127,8 @@ record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to, 
     }
 
     /**
-     * Computes one page of totals. Totals cannot be split at a key, so the shards are read one after another, and the
-     * first byte of a continuation position is the shard number.
+     * Computes one page of a diff's counts and sums. They cannot be split at a key, so the shards are read one after
+     * another, and the first byte of a continuation position is the shard number.
      */
     private DiffPage totals(DiffQuery query) throws IOException {
         int shards = router.layout().count();

@@ -112,8 +112,8 @@ public final class CrossShardReads {
     private static final long SKEW_MICROS = MomentProof.SLACK_MICROS;
 
     /**
-     * How far {@link #beforeLate} first steps back in time. An idle participant resolves its part about this long after
-     * the commit.
+     * How far {@link #beforeLate} first steps back in time. An idle participant applies a transaction's writes about
+     * this long after the commit.
      */
     private static final long STEP_BACK_MICROS = 50_000;
 
@@ -212,8 +212,8 @@ public final class CrossShardReads {
     }
 
     /**
-     * Returns the ids of the late transactions of a snapshot: their commit record is in the snapshot, but some of their
-     * writes to the table were applied only after it.
+     * Returns the ids of a snapshot's late transactions. Such a transaction's commit record is in the snapshot, but
+     * some of its writes to the table were applied only after the snapshot.
      */
     public List<String> late(TableName table, Cut cut) throws IOException {
         return router.each(router.all(), shard -> router.read(shard, reader -> reader.late(table, cut))).stream()
@@ -223,8 +223,8 @@ public final class CrossShardReads {
     }
 
     /**
-     * Returns a snapshot, no later than {@code cut} in any shard, that precedes the commits of all the
-     * {@linkplain #late late transactions} of {@code cut}. Returns {@code cut} itself if it has none.
+     * Returns a snapshot that precedes the commits of all {@linkplain #late late transactions} of {@code cut}. The
+     * result is no later than {@code cut} in any shard, and is {@code cut} itself if there are no such transactions.
      */
     Cut beforeLate(TableName table, Cut cut) throws IOException {
         Set<String> late = Set.copyOf(late(table, cut));
@@ -298,11 +298,12 @@ public final class CrossShardReads {
     }
 
     /**
-     * Locks the keys by preparing a read-only part in each of their shards, and then calls {@link #readTwice}. That is
-     * still necessary, because a part can be aborted by timeout at any time. Returns null if this attempt fails.
+     * Locks the keys by preparing a read-only transaction in each of their shards, and then calls {@link #readTwice}.
+     * Reading twice is still necessary, because a timeout can release the locks at any time. Returns null if this
+     * attempt fails.
      *
-     * <p>Each part is a separate transaction with start time 0. Under wait-die it therefore waits for ordinary
-     * cross-shard transactions, and they abort when they meet it. Single-shard writes wait for it.
+     * <p>Each of these transactions has start time 0, and so is the oldest. Under wait-die it waits for ordinary
+     * cross-shard transactions, whereas they abort if it holds a lock that they need. Single-shard writes wait for it.
      */
     private @Nullable Cut readLocked(TableName table, Map<Integer, List<byte[]>> keys) throws IOException {
         List<Integer> shards = List.copyOf(keys.keySet());
@@ -328,7 +329,10 @@ public final class CrossShardReads {
         }
     }
 
-    /** Returns a condition that accepts any version of a key. It serves only to make a prepared part lock the key. */
+    /**
+     * Returns a condition that accepts any version of a key. Its only purpose is to make a prepared transaction lock
+     * the key.
+     */
     private Condition anyState(TableName table, byte[] key) {
         return new Condition.RangeUnchanged(
                 table, KeyRange.between(key, Arrays.copyOf(key, key.length + 1)), Long.MAX_VALUE, coordinator.now());
@@ -530,7 +534,10 @@ public final class CrossShardReads {
         return coordinator.now();
     }
 
-    /** Returns the snapshot that a read point names, or takes one if it names a time or the present. */
+    /**
+     * Returns the cross-shard snapshot that a read point names. Takes a new snapshot if the read point names a time or
+     * the present instead.
+     */
     Cut cutOf(ReadPoint at) throws IOException {
         Cut cut = at.cut();
         Long micros = at.micros();

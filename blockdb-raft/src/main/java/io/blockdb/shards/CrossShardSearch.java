@@ -239,8 +239,8 @@ public final class CrossShardSearch {
     }
 
     /**
-     * Merges the shards' pages by position. The merged page ends at the lowest position at which any shard stopped,
-     * because that shard may have more matches directly after it.
+     * Merges the shards' pages by continuation position. The merged page ends at the lowest position at which any shard
+     * stopped, because that shard may have more matches directly after that position.
      */
     private static Page merge(List<Result> results, int limit, Hits rest) {
         byte[] end = results.stream()

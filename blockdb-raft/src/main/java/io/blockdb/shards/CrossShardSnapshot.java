@@ -52,8 +52,9 @@ record CrossShardSnapshot(CrossShardReads reads, Replica first, Cut cut, ReadPoi
     }
 
     /**
-     * Returns the time that this snapshot represents, in microseconds since the Unix epoch: the requested time, the
-     * time of taking it if the present was requested, or else its latest block timestamp.
+     * Returns the time that this snapshot represents, in microseconds since the Unix epoch. That is the requested time,
+     * if there is one. For a snapshot of the present, it is when the snapshot was taken. Otherwise it is the latest
+     * block timestamp in the snapshot.
      */
     private long time() throws IOException {
         Long micros = at.micros();

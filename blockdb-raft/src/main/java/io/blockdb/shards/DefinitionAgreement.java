@@ -61,15 +61,15 @@ public final class DefinitionAgreement {
 
     /**
      * The shards that have been compared with shard 0. A shard is added only after its {@link #differences} are
-     * recorded, so read this set first.
+     * recorded, so a reader must read this set before that map.
      */
     private final Set<Integer> compared = ConcurrentHashMap.newKeySet();
 
     private final Map<Definition.Id, DefinitionVersions> differences = new ConcurrentSkipListMap<>();
 
     /**
-     * The definitions whose copying a ledger has rejected since any difference last changed. They are not retried,
-     * because every attempt appends entries to the ledgers.
+     * The definitions that a ledger has rejected when they were copied to it. Copying them is not retried until some
+     * difference changes, because every attempt appends entries to the ledgers.
      */
     private final Set<Definition.Id> rejectedCopies = ConcurrentHashMap.newKeySet();
 
@@ -126,7 +126,7 @@ public final class DefinitionAgreement {
         Map<Integer, IOException> failures = new TreeMap<>();
         for (int shard : needed) {
             if (!compared.contains(shard)) {
-                // Wait here for an unavailable shard, so that the wait does not hold the lock.
+                // Wait for an unavailable shard here, before the lock is taken.
                 ShardReader.Head unused =
                         router.read(shard, shardReader -> shardReader.head(ShardReader.NOW, Long.MAX_VALUE));
             }
@@ -160,7 +160,8 @@ public final class DefinitionAgreement {
     private List<DefinitionMismatch> compareWithFirst(int shard) throws IOException {
         List<DefinitionMismatch> permanent = new ArrayList<>();
         for (Definition.Kind kind : Definition.Kind.values()) {
-            // Reading the local replica needs no quorum of shard 0. It may lag, so refresh() confirms each mismatch.
+            // Reading the local replica needs no quorum of shard 0. That replica may lag, so refresh() confirms each
+            // mismatch.
             for (DefinitionMismatch found : DefinitionMismatch.between(
                     Definition.all(kind, firstShard.get().snapshot()), shard, reader.list(shard, kind))) {
                 if (found.isPermanent()) {
@@ -181,8 +182,8 @@ public final class DefinitionAgreement {
     }
 
     /**
-     * Rereads one definition from the reachable shards, and records or clears its difference. A known difference is
-     * left unchanged unless all shards that were compared, or are involved in the difference, are reachable.
+     * Rereads one definition from the reachable shards, and records whether they differ in it. A known difference is
+     * updated only if all shards that it involves, and all shards compared so far, are reachable.
      */
     private void refresh(Definition.Id id, Collection<Integer> needed) throws IOException {
         List<Integer> shards = reachable(needed);
@@ -193,7 +194,7 @@ public final class DefinitionAgreement {
         DefinitionVersions now = reader.versions(id, shards);
         if (now.agree()) {
             differences.remove(id);
-            // A table definition that was just copied to a shard may have remained write-once there.
+            // A table whose definition was just copied to a shard may have remained write-once there.
             now.permanentMismatches().forEach(each -> policyMismatches.putIfAbsent(id, each));
         } else {
             differences.put(id, now);
@@ -252,9 +253,9 @@ public final class DefinitionAgreement {
     }
 
     /**
-     * Tries to copy the newest version of a definition to the outdated shards. Returns false if that is not allowed now
-     * or was rejected, and true if the definition has changed. All shards must be available, because an unread shard
-     * could have a newer version.
+     * Tries to copy the newest version of a definition to the outdated shards. Returns true if the definition has
+     * changed, by this copy or a concurrent write. Returns false if copying is not allowed now, or was rejected. All
+     * shards must be available, because an unread shard could have a newer version.
      */
     private boolean copy(Definition.Id id) throws IOException {
         copying.lock();
@@ -299,8 +300,8 @@ public final class DefinitionAgreement {
             List<Definition.Id> ids = command.stream().map(Definition.Id::of).toList();
             TableName table = Definition.tableOf(leading);
             catchUp(each -> ids.contains(each.id()) || (table != null && each.concern(table)), () -> {});
-            // The properties in a create command apply only to a new table, and must never overwrite a shard's existing
-            // ones.
+            // The properties in a create command apply only to a new table. They must never overwrite those of a table
+            // that a shard already has.
             if (!(leading instanceof Operation.CreateTable) && ids.stream().anyMatch(differences::containsKey)) {
                 Commit commit = changes.settle(command, author);
                 for (Definition.Id id : ids) {
@@ -368,8 +369,8 @@ public final class DefinitionAgreement {
     }
 
     /**
-     * Checks that no other shard may protect a table's values by a legal hold or retention period. Call this before
-     * erasing a value of the table in a shard.
+     * Checks that no other shard may protect a table's values by a legal hold or retention period. Call this method
+     * before erasing a value of the table in a shard.
      *
      * <p>Shard 0 commits every hold and retention rule, so comparing the shard with shard 0 normally suffices. All
      * shards are compared if shard 0 has lost blocks and no administrator has reviewed the holds since.

@@ -61,9 +61,9 @@ record DefinitionReader(ShardRouter router) {
     }
 
     /**
-     * Reads one definition from several shards. A concurrent schema change appears in all the versions or in none:
-     * shard 0 holds its commit record, and the read is repeated until shard 0 is the same before and after the others
-     * are read. Each read first resolves the prepared parts that have an outcome.
+     * Reads one definition from several shards. A concurrent schema change appears in all the versions or in none. To
+     * ensure that, shard 0, which holds the commit record, is read before and after the other shards, until both
+     * results agree. Each read first resolves the prepared transactions that already have an outcome.
      *
      * @param shards in ascending order, beginning with shard 0
      */
@@ -93,8 +93,8 @@ record DefinitionReader(ShardRouter router) {
 
     /**
      * Returns whether {@code one} is provably newer than {@code other}. Every schema change is a transaction on all
-     * shards. A shard is therefore ahead if it has committed the other's last change, while the other lacks its own.
-     * This needs neither a clock nor a record of the restore.
+     * shards. So {@code one} is newer if its shard has committed the transaction that wrote {@code other}, but not the
+     * other way round. This needs neither a clock nor a record of the restore.
      */
     private boolean isNewer(Version one, Version other) throws IOException {
         if (!other.hasEntry()) {

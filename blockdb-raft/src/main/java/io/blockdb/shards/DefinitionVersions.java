@@ -91,8 +91,8 @@ record DefinitionVersions(List<Version> all, @Nullable Version newest) {
 
     /**
      * Returns the version that may be copied to all shards without an administrator, or null if there is none. Clients
-     * see the definitions of shard 0. That shard therefore only receives what it lacks, and none of its definitions is
-     * loosened or replaced.
+     * see the definitions of shard 0. So shard 0 may receive a definition that it lacks, but none of its definitions
+     * may be loosened or replaced.
      */
     @Nullable
     Version safeToCopy() {
@@ -108,7 +108,7 @@ record DefinitionVersions(List<Version> all, @Nullable Version newest) {
 
     /**
      * Returns whether {@code rule} erases values no earlier than {@code other}. The {@code keep} period needs no check,
-     * because the ledger itself rejects shortening it.
+     * because the ledger itself rejects a shorter one.
      */
     private static boolean erasesNoSooner(RetentionRule rule, RetentionRule other) {
         return rule.eraseAfter().isZero()

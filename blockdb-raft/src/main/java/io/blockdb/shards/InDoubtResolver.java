@@ -24,13 +24,16 @@ final class InDoubtResolver {
     private static final Logger LOG = LoggerFactory.getLogger(InDoubtResolver.class);
 
     /**
-     * The minimum time that a coordinator gets to resolve a prepared part, from when this leader first sees the part.
+     * The minimum time that a coordinator gets to resolve a prepared part of a transaction, from when this leader first
+     * sees the part.
      */
     private static final long TIMEOUT_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
 
     private static final long TIMEOUT_NANOS_MAX = TimeUnit.SECONDS.toNanos(8);
 
-    /** How long a part must be overdue before it is reported as a problem. An election causes shorter delays. */
+    /**
+     * How long a prepared part must be overdue before it is reported as a problem. An election causes shorter delays.
+     */
     private static final long REPORT_AFTER_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final LongSupplier micros;
@@ -83,8 +86,9 @@ final class InDoubtResolver {
     }
 
     /**
-     * Returns a part's timeout in nanoseconds: the time since its transaction first began, limited to between 1 and 8
-     * seconds. The timeout thus grows with each retry, so that a large transaction is not aborted repeatedly.
+     * Returns the timeout of a prepared part in nanoseconds: the time since the transaction's first attempt began, but
+     * at least 1 and at most 8 seconds. The timeout thus grows with each retry, so that a large transaction is not
+     * aborted repeatedly.
      */
     private long timeoutFor(OpenPart part) {
         return Math.max(

@@ -101,8 +101,8 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
      * may complete in the shard's commit thread.
      */
     List<CompletableFuture<StepReply>> proposeSteps(List<ShardReadWriteSet> steps) {
-        // All steps linger except the last prepare or commit, which starts the Raft round. If the first step started
-        // it, the others would miss it.
+        // The last prepare or commit starts the Raft round, and all other steps linger for it. If the first step
+        // started the round, the later steps would miss that round.
         int last = steps.size() - 1;
         while (last >= 0 && steps.get(last).step() instanceof Operation.EndPart) {
             last--;
@@ -129,8 +129,8 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     /**
-     * Queues the resolution of a part for the shard's next block. If that fails, for example because the block is full,
-     * it is retried once, and then left to {@link InDoubtResolver}.
+     * Queues the commit or abort of a prepared part for the shard's next block. If that fails, for example because the
+     * block is full, it is retried once, and then left to {@link InDoubtResolver}.
      */
     private CompletableFuture<StepReply> queueResolve(Operation.EndPart step) throws IOException {
         CompletableFuture<?> unused = database.shard()
@@ -167,8 +167,8 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     /**
-     * Resolves a lock holder if its transaction has an outcome, and returns whether it had one. I/O failures are
-     * swallowed, because they would make the outcome of the waiting write look unknown.
+     * Resolves the prepared part that holds a lock, if its transaction has an outcome. Returns whether the part was
+     * resolved. I/O failures are swallowed, because they would make the outcome of the waiting write look unknown.
      */
     private boolean resolveIfPossible(OpenPart holder) {
         try {
@@ -221,8 +221,8 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     /**
-     * Looks up the outcome of a part's transaction at its home shard. If there is one, resolves the part and returns
-     * the outcome. Otherwise returns empty.
+     * Looks up the outcome of a prepared part's transaction at the transaction's home shard. If there is an outcome,
+     * resolves the part and returns the outcome. Otherwise returns empty.
      */
     Optional<OutcomeEntry> resolveIfDecided(OpenPart part) throws IOException {
         Optional<OutcomeEntry> decided =

@@ -48,8 +48,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link ShardReader} that runs on this member's replica of a shard. Reads at a cross-shard snapshot include the
- * <i>late</i> writes: those of transactions that committed within the snapshot, but were applied in this shard only
- * after it (see {@link CrossShardReads}).
+ * <i>late</i> writes. Their transactions committed within the snapshot, but this shard applied the writes only after
+ * the snapshot (see {@link CrossShardReads}).
  *
  * <p>Threading: thread-safe.
  */
@@ -63,21 +63,21 @@ record LocalShardReader(LocalParticipant replica) implements ShardReader {
     private static final int PAGE_BYTES_MAX = 256 << 10;
 
     /**
-     * The prefix of an unsorted query's continuation position among the late keys. These are returned before all other
-     * keys.
+     * The first byte of an unsorted query's continuation position while the query returns late keys. A late key's write
+     * committed within the snapshot, but was applied after it. Late keys are returned before all other keys.
      */
     private static final byte AMONG_LATE = 0;
 
     private static final byte AMONG_OTHERS = 1;
 
     /**
-     * One table of this shard as a cross-shard snapshot sees it.
+     * One table of this shard as a cross-shard snapshot sees it. A transaction is <i>late</i> if it committed within
+     * the cross-shard snapshot, but is only prepared in {@code base}.
      *
      * @param base the shard's state at the snapshot's height
-     * @param late the keys written by parts that are only prepared in {@code base} but committed within the cross-shard
-     *     snapshot, each with the state just after its part's writes. The key was locked until then, so that state has
-     *     no other change to it
-     * @param lateTables all user tables that these parts write to
+     * @param late the keys that late transactions write, each with the shard's state just after that write. The key was
+     *     locked until then, so that state has no other change to the key
+     * @param lateTables all user tables that these transactions write to
      */
     private record Moment(Snapshot base, NavigableMap<byte[], Snapshot> late, Set<TableName> lateTables) {
         Snapshot of(byte[] key) {
@@ -132,8 +132,8 @@ record LocalShardReader(LocalParticipant replica) implements ShardReader {
     }
 
     /**
-     * Returns the parts that write any of the keys to be read, and are only prepared in {@code base} although their
-     * commit record is within {@code cut}. All of them are resolved when this method returns.
+     * Returns the prepared parts in {@code base} that write any of the keys to be read, and whose commit record is
+     * within {@code cut}. All of them are resolved when this method returns.
      */
     private List<OpenPart> lateParts(Footprint read, Snapshot base, Cut cut) throws IOException {
         List<OpenPart> parts = replica.writing(read, base);
@@ -391,8 +391,8 @@ record LocalShardReader(LocalParticipant replica) implements ShardReader {
                 ? after
                 : after[0] == AMONG_LATE ? null : Arrays.copyOfRange(after, 1, after.length);
         Hits hits = moment.base.search(query.after(start), checkCancelled);
-        // The base snapshot's index has the old values of late keys. Drop those hits, and match the late keys
-        // individually.
+        // For keys whose committed write was applied only after the base snapshot, the index has the old values. Drop
+        // those hits, and match these keys individually.
         NavigableMap<byte[], byte[]> keys = new TreeMap<>(Arrays::compareUnsigned);
         byte[] lastPosition = null;
         for (Hits.Hit hit : hits.hits()) {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class MergedRows {
     private static final int PAGE_MIN = 8;
 
-    /** The total size of buffered pages that needs no memory reservation. It is divided equally among the shards. */
+    /** How many bytes of pages a scan may buffer without reserving memory. Each shard gets an equal share. */
     private static final int FREE_BYTES = 128 << 10;
 
     private final ShardRouter router;
@@ -32,7 +32,7 @@ public final class MergedRows {
     private final List<Condition.RangeUnchanged> snapshots = new ArrayList<>();
     private final PriorityQueue<ShardCursor> cursors;
 
-    /** For each shard, the page size in bytes that is already covered by reserved or free memory. */
+    /** For each shard, the largest page size in bytes that needs no further memory reservation. */
     private final int[] reservedBytes;
 
     @GuardedBy("this")

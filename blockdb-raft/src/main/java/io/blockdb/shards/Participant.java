@@ -69,15 +69,16 @@ interface Participant {
     boolean knowsRequest(String author, byte[] requestId) throws IOException;
 
     /**
-     * Returns the id of the earlier transaction that a batch may be a retry of: the one that used its request id, or
-     * else the one that wrote its first key, if that key is write-once.
+     * Returns the id of an earlier transaction of which a batch may be a retry, or empty if there is none. That is the
+     * transaction that used the batch's request id. Failing that, it is the transaction that wrote the batch's first
+     * key, if that key is write-once.
      */
     @Calls.ReleasedAs("earlier")
     Optional<String> findRetried(ShardReadWriteSet readWriteSet) throws IOException;
 
     /**
-     * Returns whether a transaction wrote exactly these operations in this shard. The caller must have checked that it
-     * wrote that many entries here.
+     * Returns whether a transaction wrote exactly these operations in this shard. The caller must have checked that the
+     * transaction wrote as many entries here as there are operations.
      */
     @Calls.ReleasedAs("wrote")
     boolean hasWritten(String transaction, List<Operation> operations) throws IOException;

@@ -22,8 +22,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A batch or transaction, split into one read-write set for each shard. The first shard that is added is its home,
- * which stores the commit record.
+ * A batch or transaction, split into one read-write set for each shard. The first shard that is added is the
+ * <i>home</i> shard, which stores the commit record.
  *
  * <p>Threading: one thread builds it, after which any thread may read it.
  */
@@ -43,8 +43,8 @@ final class PartitionedBatch {
     }
 
     /**
-     * Splits a batch whose conditions are on single keys. Conditions on permissions are dropped, because they would
-     * involve shard 0 in every batch.
+     * Splits a batch whose conditions are on single keys. Conditions on permissions are dropped, because permissions
+     * are stored in shard 0, which would then take part in every batch.
      */
     static PartitionedBatch of(ShardLayout layout, WriteBatch batch) {
         PartitionedBatch partitioned = new PartitionedBatch(layout, batch.author(), batch.requestId());

@@ -34,8 +34,8 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
      * returning, and returns the commit in shard 0.
      */
     Commit change(List<Operation> definitions, String author) throws IOException {
-        // Reject this before proposing it: a cluster that never had a hold may have members that cannot decode its
-        // release.
+        // Reject the release of an unknown hold before proposing it. A cluster that never had a hold may have members
+        // that cannot decode this operation.
         if (definitions.get(0) instanceof Operation.ReleaseHold release
                 && reader().entry(0, Definition.Id.of(release)).isEmpty()) {
             throw new RefusedException(
@@ -112,11 +112,12 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
     }
 
     /**
-     * Moves the outdated shards one step towards the version of a definition that is safe to copy. Returns false if the
-     * definition has changed since it was read.
+     * Makes one change to a definition in each outdated shard, towards the version that is safe to copy. Returns false
+     * if the definition has changed since it was read.
      *
-     * <p>A batch cannot have a condition on a system table. The home is therefore an up-to-date shard, which writes
-     * nothing. The outdated shards lock the definition by preparing, and it is reread before the commit.
+     * <p>A batch cannot have a condition on a system table. The commit record therefore goes to an up-to-date shard,
+     * which writes nothing else. The outdated shards lock the definition by preparing, and the definition is reread
+     * before the commit.
      */
     boolean copy(DefinitionVersions difference) throws IOException {
         Version goal = Objects.requireNonNull(difference.safeToCopy());
@@ -149,8 +150,8 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
     }
 
     /**
-     * Creates an empty transaction that involves all shards. Every shard thus records every schema change, which shows
-     * which shard is behind after a loss of blocks.
+     * Creates an empty transaction that involves all shards. Every shard thus records every schema change. After a loss
+     * of blocks, those records show which shard is behind.
      */
     private PartitionedBatch withAllShards(int home, String author) throws IOException {
         PartitionedBatch partitioned = new PartitionedBatch(router.layout(), author, null);
@@ -209,8 +210,8 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
     }
 
     /**
-     * Raises every shard's feature version to the one that the definitions need. Shard 0 goes first: all members hold
-     * it, so it rejects the raise if any member runs an older release.
+     * Raises every shard's feature version to the one that the definitions need. Shard 0 goes first, because every
+     * member has a replica of it. Shard 0 therefore rejects the raise if any member runs an older release.
      */
     private void raiseLevel(List<Operation> definitions) throws IOException {
         Operation.RaiseLevel raise = ShardLedger.raiseFor(definitions);

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param home the shard of the first write, which stores any commit record
  * @param commit the batch in the home shard. The entries in other shards get their sequence numbers shortly afterwards
- * @param transaction the transaction id, which is the key of the commit record in {@code _tx} and the last entry of
- *     that batch; null if the batch needed no commit record
+ * @param transaction the transaction id; null if the batch needed no commit record. The commit record is the last entry
+ *     of the home shard's batch, and has this id as its key in {@code _tx}
  */
 public record ShardCommit(int home, Commit commit, @Nullable String transaction) {
     WriteResult in(ShardLayout layout) {

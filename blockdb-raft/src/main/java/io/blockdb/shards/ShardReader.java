@@ -199,8 +199,8 @@ interface ShardReader {
     }
 
     /**
-     * Catches up with the shard's leader, and returns the state after the last block with a timestamp up to and
-     * including {@code time}, or after the first block if there is none.
+     * Catches up with the shard's leader, and returns the state after the last block whose timestamp is at most
+     * {@code time}. If there is no such block, returns the state after the first block.
      *
      * @param time in microseconds since the Unix epoch, or {@link #NOW}
      * @param from the sequence number from which dependencies are listed; {@link Long#MAX_VALUE} lists none
@@ -211,7 +211,7 @@ interface ShardReader {
 
     /**
      * Returns the ids of the transactions that committed within a cross-shard snapshot, but whose writes to a table
-     * were applied in this shard only after it.
+     * this shard applied only after the snapshot.
      */
     List<String> late(TableName table, Cut cut) throws IOException;
 

@@ -50,8 +50,8 @@ public final class ShardTransaction {
     private final String author;
 
     /**
-     * When the transaction began, in microseconds since the Unix epoch. This is its wait-die priority and, if it is
-     * read-only, the time at which expiry is evaluated.
+     * When the transaction began, in microseconds since the Unix epoch. This time is the transaction's wait-die
+     * priority. A read-only transaction also evaluates expiry at this time.
      */
     private final long age;
 
@@ -131,7 +131,7 @@ public final class ShardTransaction {
 
     /**
      * Buffers a put until the commit. In a write-once table, a put without expiry does nothing if the key already has
-     * the same value, and fails if it has another or an erased one.
+     * the same value. It fails if the key has another value, or the value was erased.
      *
      * @param expiresAt when the entry expires, in microseconds since the Unix epoch; 0 for never
      */

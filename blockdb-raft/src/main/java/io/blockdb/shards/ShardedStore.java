@@ -137,7 +137,8 @@ public final class ShardedStore implements HostedStore {
     public TableCreation createTable(List<Operation> definitions, String author) throws IOException {
         first().checkRoom();
         Shards all = shards.run();
-        // Shard 0 commits every schema change, so once current it includes those that other shards have only prepared.
+        // Catch up with shard 0. It commits every schema change, so it includes changes that other shards have only
+        // prepared.
         Task.await(first().awaitCurrent(Consistency.LINEARIZABLE, 0));
         return first().database().shard().createTable(definitions, planned -> {
             try {
@@ -259,8 +260,8 @@ public final class ShardedStore implements HostedStore {
                 if (ofKey == null) {
                     return reads.breaks().shards();
                 }
-                // A single key's history must not need a quorum of unrelated shards. Shard 0 is included because it
-                // records a choice between forked histories for all shards.
+                // A single key's history must not need a quorum of unrelated shards. Shard 0 is still read, because a
+                // choice between forked histories is recorded there for all shards.
                 return List.of(breaksOf(0, to), breaksOf(ofKey, to));
             }
 

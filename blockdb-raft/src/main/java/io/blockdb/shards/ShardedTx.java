@@ -107,9 +107,9 @@ final class ShardedTx implements Tx {
     }
 
     /**
-     * Locks the written keys without blocking a thread, and then commits. Permissions are stored in shard 0, whose log
-     * is not ordered with those of other shards, so the commit cannot validate them. The caller has just checked them,
-     * and they are rechecked only after a wait for locks.
+     * Locks the written keys without blocking a thread, and then commits. The commit cannot validate permissions,
+     * because they are stored in shard 0, and the shards' logs have no common order. The caller has just checked the
+     * permissions, so they are rechecked only after a wait for locks.
      */
     @Override
     public CompletableFuture<@Nullable WriteResult> commit(

@@ -109,7 +109,8 @@ public final class Shards {
 
     /**
      * Runs one step of the background task that compares the shards' definitions. Every member compares, because each
-     * rejects its own clients' requests. Only the leader of shard 0 repairs differences.
+     * member must reject its own clients' requests while definitions differ. Only the leader of shard 0 repairs
+     * differences in this task.
      */
     private StepResult compare() throws IOException {
         if (agreement.outage() == null) {
@@ -264,8 +265,8 @@ public final class Shards {
 
     /**
      * Returns the greatest height at which this member's coordinator has committed a batch in a shard, or -1 if there
-     * is none. This covers all writes through other members' replicas. Writes through a local replica may be missing,
-     * but that replica has applied them.
+     * is none. The height covers all writes that this member has sent to other members' replicas. It may omit writes to
+     * a local replica, but that replica has applied them.
      */
     public long committedHeight(int shard) {
         return coordinator.committedHeight(shard);
@@ -336,7 +337,7 @@ public final class Shards {
             return CompletableFuture.completedFuture(null);
         }
         RaftMember first = first();
-        // Change threads, because the caller goes on to write, which the Raft apply thread must never do.
+        // Continue in another thread, because the caller goes on to write, and the Raft apply thread must never write.
         return Task.after(first.awaitCurrent(), ForkJoinPool.commonPool(), () -> {
             first.openDatabase().shard().checkPermissions(conditions);
             return CompletableFuture.completedFuture(null);
@@ -380,8 +381,8 @@ public final class Shards {
     }
 
     /**
-     * Resolves the prepared parts that write a key in the local replica and already have an outcome. The replica must
-     * have caught up with its leader. Once the future completes, a local read of that key is linearizable.
+     * Resolves the local replica's prepared parts that write a key and whose transactions already have an outcome. The
+     * replica must have caught up with its leader. Once the future completes, a local read of that key is linearizable.
      */
     CompletableFuture<List<Optional<OutcomeEntry>>> awaitWritten(int shard, TableName table, byte[] key)
             throws IOException {

@@ -36,8 +36,8 @@ final class StepBatcher {
     static final int QUEUE_BYTES_MAX = 512 << 10;
 
     /**
-     * How long after its submission a step with a transient failure is still retried. A later failure means that the
-     * step waited for a leader, and a retry would make the client wait as long again.
+     * How long after its submission a step that fails transiently is still retried. A later failure means that the step
+     * has already waited for a leader, and a retry would make the client wait as long again.
      */
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 

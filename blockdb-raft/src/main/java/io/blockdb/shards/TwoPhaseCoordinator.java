@@ -70,8 +70,8 @@ final class TwoPhaseCoordinator {
     private final SecureRandom random = new SecureRandom();
 
     /**
-     * The batchers for prepare steps, by shard. Prepares have their own queue, because release 0.4.0 throttles them and
-     * they must not delay commits.
+     * The batchers for prepare steps, by shard. Prepares have their own queue, because release 0.4.0 throttles them,
+     * and a throttled prepare must not delay commits.
      */
     private final Map<Integer, StepBatcher> prepares = new ConcurrentHashMap<>();
 
@@ -141,8 +141,8 @@ final class TwoPhaseCoordinator {
     }
 
     /**
-     * Checks a batch's size limits, and returns a future that completes once the write throttle of every shard that it
-     * writes to has admitted it.
+     * Checks a batch's size limits, and returns a future that completes once the batch has passed the write throttle of
+     * every shard that it writes to.
      */
     private CompletableFuture<Void> admit(PartitionedBatch partitioned) {
         partitioned.checkLimits();
@@ -276,7 +276,7 @@ final class TwoPhaseCoordinator {
             return Task.await(response);
         } catch (IOException | RuntimeException e) {
             // Even after a rejection, an earlier copy of the commit request may be in flight. Only an outcome recorded
-            // at the home fences it.
+            // at the home shard keeps that copy from committing.
             OutcomeEntry outcomeEntry = abort(partitioned.home(), id);
             if (!outcomeEntry.outcome().committed()) {
                 release(id, partitioned.parts());
@@ -287,8 +287,8 @@ final class TwoPhaseCoordinator {
     }
 
     /**
-     * Prepares all participants in parallel. If any fails, it aborts the prepared ones. The home has received no commit
-     * request yet, so the abort need not be recorded there.
+     * Prepares all participants in parallel. If any fails, aborts those that have prepared. The home shard has received
+     * no commit request yet, so the abort need not be recorded there.
      */
     private CompletableFuture<List<CommitRecord.Part>> prepare(
             PartitionedBatch partitioned, Operation.Prepare step, boolean batched) {
@@ -311,8 +311,8 @@ final class TwoPhaseCoordinator {
     }
 
     /**
-     * Aborts the parts that were prepared, and throws or returns the other participants' failure as {@link #failure}
-     * does.
+     * Aborts the parts that were prepared, after other participants have failed to prepare. Throws or returns that
+     * failure as {@link #failure} does.
      */
     private IOException releaseAfterFailure(
             PartitionedBatch partitioned, String id, List<CompletableFuture<CommitRecord.Part>> responses)
@@ -512,8 +512,8 @@ final class TwoPhaseCoordinator {
 
     /**
      * Returns an entry that shows a transaction to be committed, or null if there is none so far. This is normally the
-     * commit record. If a cluster recovery has lost that, it is the outcome entry of a participant that applied its
-     * writes.
+     * commit record. If a cluster recovery has lost the commit record, the result is the outcome entry of a participant
+     * that applied its writes.
      */
     @Nullable
     OutcomeEntry commitOf(String id) throws IOException {

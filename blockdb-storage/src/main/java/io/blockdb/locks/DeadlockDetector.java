@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class DeadlockDetector {
     /**
-     * Records that a target's queue was scanned for an exclusive request. Scanning it again for an earlier request
-     * could find no new owner, so only the start owner's requests need rechecking.
+     * Records that a target's queue was scanned for the exclusive request with this number. A scan for an earlier
+     * request could find no new owner. Such a request is therefore checked only against {@code ofStart}, the requests
+     * in that queue of the owner at which the search began.
      */
     private record VisitedTarget(long number, List<LockRequest> ofStart) {}
 

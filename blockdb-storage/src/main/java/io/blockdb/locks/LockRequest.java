@@ -22,7 +22,7 @@ final class LockRequest {
     /** Whether a later request has overtaken this one in the queue. */
     boolean isOvertaken;
 
-    /** The number of requests that block this one. It is granted when this reaches 0. */
+    /** The number of requests that block this request. The lock is granted when the number reaches 0. */
     int blockers;
 
     /**
@@ -96,8 +96,8 @@ final class LockRequest {
     }
 
     /**
-     * Marks this request as granted. A held lock blocks all conflicting requests regardless of queue order, so its
-     * overtaking is forgotten.
+     * Marks this request as granted. A held lock blocks all conflicting requests regardless of queue order, so the set
+     * of overtaken requests is no longer needed.
      */
     void grant() {
         wait = null;

@@ -387,9 +387,9 @@ public final class LockTable {
     }
 
     /**
-     * Tries to break a cycle without a victim, and returns whether it did. It looks for a request that waits for the
-     * next owner only because of queue order, and lets it overtake. The overtaken requests lose nothing, because their
-     * owner waits for the overtaking one anyway.
+     * Tries to break a cycle without a victim, and returns whether it did. Looks for a request that waits for the next
+     * owner in the cycle only because of queue order, and moves that request ahead. The overtaken requests lose
+     * nothing, because their owner waits for the overtaking request's owner anyway.
      */
     private boolean reorderWaiters(List<LockRequest> cycle, ArrayDeque<LockOwner> suspects, List<LockWait> toComplete) {
         for (int i = 0; i < cycle.size(); i++) {

@@ -69,8 +69,8 @@ public final class LockWait {
     }
 
     /**
-     * Returns whether a non-transactional write is still queued. This becomes false before the next lock on its keys is
-     * granted, whereas the future may complete later.
+     * Returns whether this wait's non-transactional write is still queued. The result becomes false before the next
+     * lock on the write's keys is granted, whereas the future may complete later.
      */
     boolean blocksWrite() {
         return !isImmediate() && !passed && !withdrawn;

@@ -18,7 +18,10 @@ import org.apache.ratis.util.NettyUtils;
  * still call the others.
  */
 public final class EventLoops implements AutoCloseable {
-    /** The quiet period before the threads stop. A call that is still being served would fail noisily without them. */
+    /**
+     * The quiet period before the threads stop. A call that is still being served would fail noisily if they stopped at
+     * once.
+     */
     private static final long LINGER_MILLIS = 5_000;
 
     private final EventLoopGroup group;

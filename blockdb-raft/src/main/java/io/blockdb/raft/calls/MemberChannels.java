@@ -156,8 +156,9 @@ public final class MemberChannels implements AutoCloseable {
     }
 
     /**
-     * Creates a Raft call that both members handle directly in their event loops. Its headers name no recipient: each
-     * Raft message does that itself, and looking up the identity would need a lock that Ratis holds while closing.
+     * Creates a Raft call that both members handle directly in their event loops. The call's headers name no recipient,
+     * because each Raft message already does. Looking up the identity would also need a lock that Ratis holds while
+     * closing.
      */
     public <Q, A> ClientCall<Q, A> directCall(RaftPeer follower, MethodDescriptor<Q, A> method) {
         return to(follower.getAddress(), RecipientId.UNKNOWN.headersFor(""))

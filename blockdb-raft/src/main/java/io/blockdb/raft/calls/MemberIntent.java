@@ -6,13 +6,13 @@ import io.blockdb.base.CorruptionException;
 import java.util.List;
 
 /**
- * States how a server is trying to enter a cluster. A founder reads its peers' intents before forming a cluster, and a
- * leader reads a server's intent before adding it. Later releases may add cases.
+ * States how a server is trying to enter a cluster. A server reads its peers' intents before forming a cluster, and a
+ * leader reads a server's intent before adding that server. Later releases may add cases.
  */
 public sealed interface MemberIntent {
     /**
-     * The server is already a member, or is waiting for something else. Others must neither form a separate cluster nor
-     * add it again.
+     * The server is already a member, or is waiting for something else. Other servers must neither form a cluster
+     * without this server nor add it again.
      */
     record None() implements MemberIntent {}
 

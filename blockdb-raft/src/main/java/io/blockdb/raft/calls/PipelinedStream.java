@@ -94,8 +94,8 @@ public final class PipelinedStream {
             if (request == null) {
                 return;
             }
-            // Once the stream is broken, other threads also remove requests, so this response may belong to another
-            // one.
+            // Once the stream is broken, other threads also remove requests, so this response may belong to a different
+            // request.
             Throwable cause = broken;
             if (cause == null) {
                 request.answer().complete(response);

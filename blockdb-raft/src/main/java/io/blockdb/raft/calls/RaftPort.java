@@ -58,8 +58,8 @@ public final class RaftPort {
     }
 
     /**
-     * Returns an interceptor that rejects calls meant for another server, and the services through which Ratis clients
-     * write and reconfigure. BlockDB has its own calls for both, which validate the requests.
+     * Returns an interceptor that rejects calls meant for another server. It also rejects the services through which
+     * Ratis clients write and reconfigure, because BlockDB has its own calls for both, which validate the requests.
      *
      * @param identities returns the identity of this server's replica of a shard
      */

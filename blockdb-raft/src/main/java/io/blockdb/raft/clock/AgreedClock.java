@@ -103,8 +103,8 @@ public final class AgreedClock implements Environment.Clock {
     }
 
     /**
-     * Describes how far the server's own clock is from the clock that it follows instead, with advice. Returns an empty
-     * string if it follows its own.
+     * Describes, with advice, how far the server's own clock is from the agreed time. Returns an empty string if the
+     * vote has confirmed the server's own clock.
      */
     public String deviation() {
         return deviation;
@@ -160,8 +160,8 @@ public final class AgreedClock implements Environment.Clock {
         ClockReading mine = readings.get(0);
         boolean confirmed = chosen.distance(mine) <= skew && (chosen.equals(mine) || ofMajority.isEmpty());
         VotedTime last = voted;
-        // Stay as close as possible to the previous time, so that the wide interval of a slow response does not move
-        // it.
+        // Choose the time in the reading's interval that is closest to the previous agreed time, so that the wide
+        // interval of a slow response does not move the agreed time.
         long time = (confirmed ? mine : chosen).nearestTo(last == null ? mine.earliest() : last.at(nanos));
         voted = new VotedTime(time, nanos, confirmed ? skew : -1);
         doubt = ofMajority.isPresent() ? null : describe(readings) + ADVICE;

@@ -32,13 +32,14 @@ record ClockVote(List<ClockReading> readings, int members, long skew) {
     }
 
     /**
-     * Returns the clock to follow if no majority agrees, or empty if none is plausible. It prefers a clock near the
-     * last agreed time, then a roughly agreeing majority, and after a full restart a clock shortly after the newest
-     * block.
+     * Returns the clock to follow if no majority agrees, or empty if none is plausible. The first choice is a clock
+     * near the last agreed time. The second is a clock with which a majority roughly agrees. After a restart of all
+     * members, the third is a clock that shows a time shortly after the newest block.
      */
     Optional<ClockReading> plausible() {
         long tolerance = Math.max(skew, INEXACT);
-        // Take the maximum: a suspended machine's monotonic clock falls behind, but none jumps ahead.
+        // Take the maximum, because a monotonic clock falls behind while its machine is suspended, but never jumps
+        // ahead.
         Optional<Long> agreed = readings.stream()
                 .map(ClockReading::agreed)
                 .filter(Objects::nonNull)

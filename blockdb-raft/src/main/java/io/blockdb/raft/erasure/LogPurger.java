@@ -51,8 +51,8 @@ public final class LogPurger {
     private static final long SYNC_BYTES = 8 << 20;
 
     /**
-     * How long one attempt to purge an erased value waits, on the leader, for lagging followers to replicate the log
-     * past it.
+     * How long the leader waits for lagging followers in one attempt to purge an erased value from the log. They must
+     * first replicate the entries that will be purged.
      */
     private static final long FOLLOWER_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -134,8 +134,8 @@ public final class LogPurger {
         long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - purgedAt);
         long bytes = machine.bytesSinceSnapshot();
         boolean due = entries >= entriesMax || bytes >= PURGE_BYTES || (entries > 0 && seconds >= PURGE_SECONDS);
-        // Sync in advance. The snapshot before a purge syncs in the apply thread, and would stall all members at about
-        // the same time.
+        // Sync the ledger in advance. Otherwise the snapshot before a purge would do the whole sync in the apply
+        // thread, and stall all members at about the same time.
         if (due || point.index() - syncedIndex >= SYNC_ENTRIES || Math.abs(bytes - syncedBytes) >= SYNC_BYTES) {
             machine.syncLedger();
             syncedIndex = point.index();
@@ -196,7 +196,7 @@ public final class LogPurger {
      * Starts purging erased values from the log, if it contains any. Does not block.
      *
      * @param index an applied log index up to which another member requests the purge. A member that has restarted or
-     *     joined since the erasure does not know its exact index, and names a later one
+     *     joined since the erasure does not know the erasure's exact index, and names a later one
      */
     void eraseSoon(long index) {
         requested.accumulateAndGet(index, Math::max);

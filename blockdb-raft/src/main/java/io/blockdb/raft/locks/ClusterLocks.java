@@ -31,13 +31,14 @@ public final class ClusterLocks implements DistributedLocks {
     public static final long TICK_MILLIS = 250;
 
     /**
-     * The timeout, in ticks, for a member's reply to a ping, or to a lock request that the arbiter has already granted.
+     * The timeout, in ticks, for a member's reply to a ping. It also applies to a lock request that the arbiter, the
+     * member that orders all requests, has already granted.
      */
     static final int REPLY_TICKS = 4;
 
     /**
-     * The lease, in ticks: how long a connection may be silent before its locks are released. It is half the time that
-     * a waiter waits for a lock.
+     * The lease, in ticks: how long a connection may be silent before its locks are released. It is half the timeout of
+     * a wait for a lock.
      */
     static final int LEASE_TICKS = 20;
 
@@ -225,8 +226,8 @@ public final class ClusterLocks implements DistributedLocks {
     }
 
     /**
-     * Releases a transaction's locks on all members. The other members are notified first, so that the release reaches
-     * them before the next holder's request.
+     * Releases a transaction's locks on all members. The other members are notified before the local release, so that
+     * they receive the release before the next holder's request.
      */
     @Override
     public void releaseAll(LockOwner owner) {

@@ -20,8 +20,8 @@ final class LockHolder {
     final Set<LockTarget> keys = ConcurrentHashMap.newKeySet();
 
     /**
-     * Whether the transaction has ended. It is set before the release is sent, to suppress later requests, whose locks
-     * would never be released.
+     * Whether the transaction has ended. It is set before the release is sent, and suppresses later lock requests,
+     * because nothing would release their locks.
      */
     volatile boolean released;
 

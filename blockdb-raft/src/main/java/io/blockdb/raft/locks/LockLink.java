@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The requesting end of the lock connection to one other member. It also acts as the failure detector for that member.
  *
- * <p>The link is <i>down</i> from the end of a connection until the member replies to a ping on a new one. Requests are
- * dropped meanwhile, so that none accumulate for an unavailable member. Afterwards, all current locks are sent again.
+ * <p>The link is <i>down</i> from the end of a connection until the member replies to a ping on a new connection.
+ * Requests are dropped meanwhile, so that none accumulate for an unavailable member. When the link is up again, all
+ * current locks are sent again.
  *
  * <p>Threading: thread-safe. Messages are sent while holding this object's monitor, which orders them. Futures are
  * completed outside the monitor.
@@ -100,7 +101,8 @@ final class LockLink {
         long request = sendLock(holder, key, ahead);
         CompletableFuture<OptionalLong> reply = new CompletableFuture<>();
         waiting.put(request, reply);
-        // Forget the request however the future completes: a caller that stops waiting completes it itself.
+        // Forget the request however its future completes, because a caller that stops waiting completes the future
+        // directly.
         CompletableFuture<?> unused = reply.whenComplete((blocks, failure) -> forget(request));
         return new LockTicket(reply, () -> withdraw(request));
     }

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * The receiving end of a lock connection. It holds the locks of another member's transactions in this member's lock
  * table, until they are released or the connection ends.
  *
- * <p>If this member has no memory left for a lock, it replies as if it had granted it. Local writes to that key then do
- * not wait, which is better than failing a transaction that may never conflict with one.
+ * <p>If this member has no memory left for a lock, it replies as if the lock were granted. Local writes to that key
+ * then do not wait. That is better than failing a transaction that may never conflict with such a write.
  *
  * <p>Threading: one thread at a time calls {@link #accept}, and the other methods are thread-safe. Locks are never
  * requested or released while holding this object's monitor, because the lock table completes other waiters' futures.

@@ -16,8 +16,8 @@ public record LogMemory(long share) {
     private static final long WRITE_BUFFER_MAX = 25 << 20;
 
     /**
-     * The bytes of a log's heap share for each unpurged entry. Ratis keeps about 150 bytes per entry, which may use
-     * half of the share.
+     * The bytes of a log's heap share that are budgeted for each unpurged entry. Ratis keeps about 150 bytes per entry,
+     * so the entries use at most half of the share.
      */
     private static final long SHARE_PER_ENTRY = 300;
 
@@ -25,8 +25,9 @@ public record LogMemory(long share) {
     private static final long ENTRIES_MAX = 50_000;
 
     /**
-     * The smallest share, in bytes, at which logs are opened in parallel. Opening a log briefly needs up to five times
-     * its longest entry, about 128 MB. From this share on, the heap has that much for every log.
+     * The smallest heap share of a log, in bytes, at which logs are opened in parallel. Opening a log briefly needs up
+     * to five times the size of its longest entry, about 128 MB. With a share of this size, the whole heap has that
+     * much for every log.
      */
     private static final long PARALLEL_OPEN_SHARE = 8 << 20;
 

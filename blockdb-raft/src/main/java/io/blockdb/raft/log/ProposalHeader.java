@@ -68,7 +68,8 @@ public record ProposalHeader(long term, long proposer, long number, long timesta
 
     /**
      * Returns the percentage of a block that an encoded proposal fills. Releases up to 0.3.0 leave the field 0, which
-     * counts as a whole block, because they could not find their proposals in a merged entry.
+     * counts as a whole block. Their proposals are thus never merged, because those releases could not find them in a
+     * merged entry.
      */
     public static int share(byte[] proposal) {
         return proposal[LEADERS_PART] > 0 ? proposal[LEADERS_PART] : Replication.WHOLE_BLOCK;

@@ -57,7 +57,10 @@ public final class LinearizableReads {
 
     private final AtomicBoolean timerScheduled = new AtomicBoolean();
 
-    /** The members whose responses completed the last round. Other followers are queried only if these are slow. */
+    /**
+     * The members whose responses completed the last ReadIndex round. Other followers are queried only if these members
+     * are slow.
+     */
     private volatile Set<RaftPeerId> quickest = Set.of();
 
     private record PendingRead(long index, CompletableFuture<Void> reached) {}
@@ -114,8 +117,8 @@ public final class LinearizableReads {
 
     private CompletableFuture<Void> round() {
         RaftServer.Division division = group.division();
-        // The first round is always a proposal, because applying it also compares this member's ledger with the
-        // leader's.
+        // The first round always commits an empty proposal, because applying a proposal also compares this member's
+        // ledger with the leader's.
         if (division == null || proposer.refuses() || rounds.lagMillis() == Long.MAX_VALUE) {
             return proposer.proposeNothing();
         }
@@ -188,8 +191,8 @@ public final class LinearizableReads {
     }
 
     /**
-     * Schedules a periodic timeout check of the newest round. Rounds share this timer, because a timer for each would
-     * wake another thread for every read.
+     * Schedules a periodic timeout check of the newest round. Rounds share this timer, because a timer for each round
+     * would wake another thread for every read.
      */
     private void scheduleTimeoutCheck() {
         if (timerScheduled.compareAndSet(false, true)) {

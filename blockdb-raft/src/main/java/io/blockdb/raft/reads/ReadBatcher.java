@@ -81,8 +81,8 @@ final class ReadBatcher {
     }
 
     /**
-     * Starts a round, converting an exception into a failed future. Ratis throws while it closes its log, which must
-     * not leave the round running for ever.
+     * Starts a round, converting an exception into a failed future. Ratis throws while it closes its log, and the round
+     * would otherwise never end.
      */
     private CompletableFuture<?> start() {
         try {

@@ -41,9 +41,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects whether this member's ledger has diverged from those of the other members. It compares them before the member
- * serves, before it signs, and when a block differs from the leader's. The member stops if its ledger cannot have a
- * majority. It only pauses while unreachable members could still form one with it.
+ * Detects whether this member's ledger has diverged from those of the other members. The ledgers are compared before
+ * this member serves, before it signs, and when a block differs from the leader's. The member stops if no majority can
+ * agree with its ledger. It merely pauses if unreachable members could still provide that majority.
  *
  * <p>Threading: thread-safe.
  */
@@ -79,7 +79,10 @@ public final class DivergenceDetector {
     /** The last term whose leader was verified to have all of this member's blocks, or -1 for none. */
     private volatile long checkedTerm = -1;
 
-    /** Whether this member was outvoted, and has yet to record where its ledger forks from the leader's. */
+    /**
+     * Whether this member has stopped because the others disagree with its ledger, and has yet to record where that
+     * ledger forks from the leader's.
+     */
     private volatile boolean seeksFork;
 
     /**
@@ -144,8 +147,8 @@ public final class DivergenceDetector {
     }
 
     /**
-     * Makes the leader send its commit index to a follower at once, instead of after 20 ms. The follower cannot respond
-     * about the newest blocks until it learns of their commit.
+     * Makes the leader send its commit index to a follower at once, instead of after 20 ms. The follower cannot report
+     * on the newest blocks until it learns that they are committed.
      */
     void announceCommit(RaftPeer follower) {
         RaftServer.Division division = group.activeDivision();
@@ -198,8 +201,8 @@ public final class DivergenceDetector {
     }
 
     /**
-     * Returns why this member is paused, or an empty string if it is not. It pauses while its ledger differs from
-     * another and neither has a majority.
+     * Returns why this member is paused, or an empty string if it is not. A member pauses while its ledger differs from
+     * another member's, and neither ledger has a majority.
      */
     public String pauseReason() {
         return pauseReason;
@@ -293,7 +296,8 @@ public final class DivergenceDetector {
                     seeksFork = false;
                 }
             } else if (!group.isHalted()) {
-                // If a majority was rolled back to old disks, this member may win an election and then commit nothing.
+                // Compare on a leader too, if it has a problem. After a majority was rolled back to old disks, this
+                // member may win an election and then commit nothing.
                 boolean follows = group.leads() || checkedTerm == group.term();
                 if (!follows || host.hasProblem(group.shard())) {
                     compare();
@@ -321,8 +325,8 @@ public final class DivergenceDetector {
             return;
         }
         Channel channel = channels.to(leader.raftAddress());
-        // The leader may only be lagging. Once a majority confirms it, it has applied everything committed before this
-        // request.
+        // A leader with fewer blocks may only be slow to apply them. Once a majority has confirmed its leadership, it
+        // has applied everything committed before this request.
         long blocks = leader.blocks() >= own.blocks()
                 ? leader.blocks()
                 : MemberService.confirm(channel, RESPONSE_TIMEOUT_MILLIS).blocks();

@@ -63,8 +63,8 @@ public final class MemberKeys {
     private static final long CENSUS_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
-     * How many consecutive attempts must find no member able to introduce this member's key before it counts as stuck.
-     * One is not enough, because a cluster's founder may begin signing just after it was asked.
+     * How many consecutive attempts must find no other member that can sign this member's new key, before an operator
+     * is needed. One attempt is not enough, because a cluster's founder may begin signing just after it was asked.
      */
     private static final int ATTEMPTS_WITHOUT_HELP = 5;
 
@@ -134,8 +134,8 @@ public final class MemberKeys {
     }
 
     /**
-     * Returns whether the introduction of this member's key has ended: the member has been able to sign, or it is
-     * stuck. Until then, it depends on the other members.
+     * Returns whether the introduction of this member's key has ended: either the member has been able to sign, or it
+     * needs an operator. Until then, the outcome depends on the other members.
      */
     public boolean isSettled() {
         return settled;
@@ -358,11 +358,8 @@ public final class MemberKeys {
             if (!found.isEmpty() && !found.equals(conflict)) {
                 LOG.warn("this member needs attention: {}", found);
             }
-            introduced &=
-                    !held
-                            .isEmpty(); // If the operator has deleted the shared key, create a new one without waiting
-                                        // for the
-            // next review.
+            // If the operator has deleted the shared key, create a new key without waiting for the next review.
+            introduced &= !held.isEmpty();
             conflict = found;
         } catch (IOException | IllegalStateException e) {
             LOG.debug("the keys of the members are compared later", e);
@@ -370,8 +367,8 @@ public final class MemberKeys {
     }
 
     /**
-     * Describes a key's conflict with another member, with advice, or returns an empty string. Of the members that
-     * share a key, one is never advised to delete it, so the last copy survives.
+     * Describes a key's conflict with another member, with advice, or returns an empty string. One of the members that
+     * share a key is never advised to delete the key, so that its last copy survives.
      */
     private String conflictOf(LedgerKey key, KeyCensus census) {
         String id = key.key().keyId();
@@ -403,8 +400,8 @@ public final class MemberKeys {
             if (orphans.isEmpty()) {
                 return;
             }
-            // Exclude the keys that this member holds: a former standalone server's key may be registered under another
-            // name.
+            // Exclude the keys that this member holds. If it was a standalone server before, its key may be registered
+            // under another name.
             List<String> held = held();
             List<LedgerKey> missing = orphans.stream()
                     .filter(key -> !held.contains(key.key().keyId()))

@@ -79,7 +79,7 @@ public final class QuorumSigner {
 
     /**
      * The other members, in the order in which their signatures arrived. The order is valid for one term only, because
-     * the leader applies blocks first.
+     * it depends on who leads: the leader applies blocks first.
      */
     private record Ranking(long term, Collection<RaftPeer> members) {}
 
@@ -138,8 +138,8 @@ public final class QuorumSigner {
         if (chosen.size() < signatures - 1 || ranking.term() != group.term()) {
             return collect(db.cosign(db.checkpoint()), signatures);
         }
-        // Collect the other signatures first. Waiting for them while holding this member's signing lock would block
-        // their own rounds.
+        // Collect the other members' signatures first. Waiting for them while holding this member's signing lock would
+        // block the signing rounds of those members.
         RootReport tree = roots.ownRoot();
         List<Checkpoint> others = requestSignatures(chosen, tree, db.engine());
         Checkpoint own = db.engine().cosign(tree.blocks(), tree.root());
@@ -204,8 +204,8 @@ public final class QuorumSigner {
      * Asks all other members to add their signatures to a checkpoint of this member.
      *
      * @param signatures how many signatures suffice; at least a majority
-     * @return the checkpoint with the collected signatures. One with an entry count may have fewer than a majority, if
-     *     a majority would need members whose release cannot sign counts
+     * @return the checkpoint with the collected signatures. A checkpoint with an entry count may have fewer than a
+     *     majority, if too many members run a release that cannot sign counts
      * @throws CannotSignException if fewer than a majority of the members have signed
      * @throws CheckpointPendingException instead, for a checkpoint with an entry count, because the others may still be
      *     counting
@@ -228,8 +228,8 @@ public final class QuorumSigner {
                         if (isCount && EntryCount.in(signed) == null) {
                             tooOld.incrementAndGet(); // Release 0.3.0 signs the tree but omits the entry count.
                         }
-                        Checkpoint unused =
-                                own.withSignaturesOf(signed); // Throws if the member signed a different checkpoint.
+                        // Throws if the member has signed a different checkpoint.
+                        Checkpoint unused = own.withSignaturesOf(signed);
                         ranking.members().add(member);
                         return signed;
                     });

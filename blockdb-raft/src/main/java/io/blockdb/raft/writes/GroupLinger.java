@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * synchronous writers would split into two alternating groups, and each write would take two Raft rounds.
  *
  * <p>The delay is at most the duration of the previous round, capped at {@link #NANOS_MAX}. It applies only if recent
- * writers have mostly returned within that time. A single writer never waits, because its own next batch is the only
- * one expected.
+ * writers have mostly sent their next batch within that time. A single writer never waits, because its own next batch
+ * is the only one expected.
  *
  * <p>Threading: thread-safe, but only one thread at a time may call {@link #await}.
  */

@@ -71,10 +71,16 @@ public final class ProposalMerger {
     // The following fields are guarded by this object's monitor.
     private final List<Submission> waiting = new ArrayList<>();
 
-    /** For each proposer of a recent round, the time by which its next proposal must arrive for it to count as busy. */
+    /**
+     * For each proposer of a recent Raft round, the deadline for its next proposal. Only a proposer that meets the
+     * deadline can count as busy, so that later rounds wait for it.
+     */
     private final Map<Long, Long> returnDeadlines = new HashMap<>();
 
-    /** The busy proposers of the last round whose next proposal has not arrived yet. */
+    /**
+     * The proposers for whose next proposal the next round still waits. They were in the last round, and had submitted
+     * promptly and with several batches.
+     */
     private final List<Long> expected = new ArrayList<>();
 
     /** The headers of the proposals in the round in flight, or empty if there is none. */
@@ -124,8 +130,8 @@ public final class ProposalMerger {
     }
 
     /**
-     * Reports that this member has applied a proposal, or never will. If it is the first proposal of the round in
-     * flight, that round ends. Does not block.
+     * Reports that this member has applied a proposal, or never will. If that proposal is the first of the round in
+     * flight, the round ends. Does not block.
      */
     public synchronized void ended(long proposer, long number) {
         if (round.isEmpty()

@@ -63,8 +63,8 @@ public final class Proposer implements Replication {
     private static final int MERGED_BYTES_MAX = 32 << 10;
 
     /**
-     * The most operations that a group may have for the next group to linger for its writers. After a larger group, it
-     * is faster to collect their next writes while another round runs.
+     * The most operations that a group commit may have, if the next group is to wait for the same writers. After a
+     * larger group, it is faster to collect their next writes while another round runs.
      */
     private static final int AWAITED_OPERATIONS_MAX = 64;
 
@@ -91,8 +91,8 @@ public final class Proposer implements Replication {
     private final Semaphore inFlightPermit = new Semaphore(1);
 
     /**
-     * Whether the last group had several batches. Only then does this shard wait for its turn among the member's
-     * shards, so a single writer is never delayed.
+     * Whether the last group had several batches. Only then does this shard take turns with the member's other shards,
+     * so that a single writer is never delayed.
      */
     private volatile boolean hadSeveralBatches;
 
@@ -161,8 +161,9 @@ public final class Proposer implements Replication {
     }
 
     /**
-     * Blocks until the next group may be proposed: the previous group has completed, the linger has ended, and it is
-     * this shard's turn. The permit need not be kept, because only one thread at a time proposes groups.
+     * Blocks until the next group commit may be proposed. The previous group must have completed, {@link GroupLinger}
+     * must have stopped waiting, and it must be this shard's turn. The in-flight permit is released again at once,
+     * because only one thread at a time proposes groups.
      */
     @Override
     public void awaitRoom() {
@@ -181,8 +182,8 @@ public final class Proposer implements Replication {
 
     @Override
     public CompletableFuture<List<Outcome>> replicate(List<Batch> batches, int ownShare) {
-        // If shards take turns, members rarely propose for the same shard at once. Waiting to merge would only add
-        // latency, so claim a whole block.
+        // If a member's shards take turns to propose, members rarely propose for the same shard at once. Waiting to
+        // merge proposals would only add latency, so claim a whole block.
         int share = threads.takesTurns() ? WHOLE_BLOCK : ownShare;
         List<Batch> compatible;
         try {
@@ -307,8 +308,8 @@ public final class Proposer implements Replication {
     }
 
     private void sendLater(InFlightProposal proposal) {
-        // Also measure from when a leader was last known, so that the proposals queued behind this one do not each wait
-        // for the full timeout.
+        // Also time out from when a leader was last known, so that the proposals queued behind this one do not each
+        // wait for the full timeout.
         boolean leaderless = System.nanoTime() - leaderSeenAt > TimeUnit.MILLISECONDS.toNanos(PROPOSAL_TIMEOUT_MILLIS);
         if (leaderless || proposal.isLate()) {
             proposal.answer.completeExceptionally(new ReadOnlyException(

@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the security log to its own file, without losing lines silently as Logback's appenders do. If a line of the
+ * Writes the security log to its own file. Unlike Logback's appenders, it never drops a line silently. If a line of the
  * read audit log cannot be written, this throws, so that the read is rejected. Any other line that cannot be written
  * goes to the server's log instead.
  *
@@ -31,8 +31,8 @@ final class AuditFileAppender extends UnsynchronizedAppenderBase<ILoggingEvent> 
     private static final Logger LOG = LoggerFactory.getLogger(AuditFileAppender.class);
 
     /**
-     * The interval between checks of whether the file was moved or deleted, during which lines may still go to the old
-     * file. Checking for every line would double the system calls.
+     * The interval between checks of whether the file was moved or deleted. Until the next check, lines still go to the
+     * old file. Checking for every line would double the system calls.
      */
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 

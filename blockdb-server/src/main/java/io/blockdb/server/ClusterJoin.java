@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Turns a running standalone server into a cluster member, for the Redis command {@code CLUSTERJOIN}. Two ledgers
- * cannot be merged, so the server must hold no user data. It moves its own ledger aside ({@link JoinFiles}), and
- * restarts as a member. If the cluster does not accept it, it moves its ledger back, and restarts standalone.
+ * cannot be merged, so the server must hold no user data. The server moves its own ledger aside ({@link JoinFiles}),
+ * and restarts as a member. If the cluster rejects the join, the server moves its ledger back, and restarts standalone.
  *
  * <p>Threading: thread-safe. Each join runs on its own thread, because copying the cluster's ledger can outlast the
  * request.
@@ -225,8 +225,8 @@ final class ClusterJoin {
     }
 
     /**
-     * Returns the error for a join that was rolled back. If the first block arrived while the member was being stopped,
-     * the join continues instead, and the error says so.
+     * Returns the error to report after an attempt to roll back a join. If a block of the cluster's ledger arrived
+     * while this server was stopping, the join continues instead, and the error says so.
      */
     private IOException notJoined(String cause) {
         return server.isClustered()

@@ -56,9 +56,9 @@ final class JoinFiles {
     }
 
     /**
-     * Returns the settings extended by the cluster that this data directory belongs to, unless they already name a
-     * cluster. A detached copy joins no cluster. Neither do shards that were restored to an earlier point in time,
-     * because other members would write to them.
+     * Returns the settings, completed with the cluster that this data directory belongs to, unless they already name a
+     * cluster. A detached copy joins no cluster. Neither does a directory whose shards were restored to an earlier
+     * point in time, because other members would write to those shards.
      */
     ServerConfig applyTo(ServerConfig config) throws IOException {
         if (MemberFiles.isHalfMoved(root)) {

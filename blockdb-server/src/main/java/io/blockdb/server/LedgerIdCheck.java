@@ -11,9 +11,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Checks that the data directory contains the ledger named by {@code database.ledger_id}, before the server opens it or
- * listens. Without this check, a lost volume or a wrong path would start an empty ledger, which has no admin and takes
- * over the backup's URL.
+ * Checks that the data directory contains the ledger named by {@code database.ledger_id}, before the server opens the
+ * database or listens. Without this check, a lost volume or a wrong path would start an empty ledger. That ledger would
+ * have no admin, and would take over the URL of the continuous backup.
  */
 final class LedgerIdCheck {
     private LedgerIdCheck() {}

@@ -26,8 +26,8 @@ final class MemberDirectory {
     private MemberDirectory() {}
 
     /**
-     * Completes settings that have neither peers nor a server to join with the node id, address and shard layout from a
-     * member's data directory. Other settings are returned unchanged.
+     * Adds the node id, address and shard layout from a member's data directory to the settings. Returns the settings
+     * unchanged if they name peers or a server to join, or if the directory is not a member's.
      *
      * @throws IOException if the server would not listen at the address where the other members expect it
      */
@@ -73,9 +73,9 @@ final class MemberDirectory {
     }
 
     /**
-     * Returns the member's address as the cluster knows it, after checking that the configured host covers it. The
-     * listening host is never taken from the directory, because a server must not expose itself to the network unless
-     * configured to.
+     * Returns the member's address as the cluster knows it, after checking that a server that listens on the configured
+     * host is reachable at that address. The listening host is never taken from the directory, because a server must
+     * not expose itself to the network unless configured to.
      */
     private static Peer formerAddress(ServerConfig config, String name, String raftAddress) throws IOException {
         Peer known = Peer.at(raftAddress);

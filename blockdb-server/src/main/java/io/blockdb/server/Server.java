@@ -146,8 +146,8 @@ public final class Server implements AutoCloseable {
     }
 
     /**
-     * Returns whether the continuous backup's final upload failed, and no other member has taken it over. Call this
-     * after {@link #close}.
+     * Returns whether the continuous backup's final upload failed, and no other member has taken over the backup. Call
+     * this after {@link #close}.
      */
     boolean backupLacksLastWrites() {
         return instance.backup().lacksLastWrites();
@@ -237,8 +237,9 @@ public final class Server implements AutoCloseable {
     }
 
     /**
-     * Arranges for the server to stop serving if the continuous backup requires that, for example because it is ahead
-     * of the ledger. Stopping runs on a new thread, because it waits for the backup's own thread.
+     * Arranges for the server to stop serving if the continuous backup requires that, for example because the backup is
+     * ahead of the ledger. Stopping waits for the backup's thread, which is also the thread that reports the problem,
+     * so it runs on a new thread.
      */
     private void watchBackup() {
         var unused = instance.backup()
@@ -283,8 +284,8 @@ public final class Server implements AutoCloseable {
         if (renewed == null) {
             return StepResult.DONE;
         }
-        // This cannot deadlock: a restart holds the lock while it stops this task, but does not wait for a running
-        // step.
+        // Taking the lock cannot deadlock with a restart. A restart holds the lock while it stops this background task,
+        // but does not wait for this method to return.
         synchronized (this) {
             // SIGHUP may have loaded other certificates in the meantime.
             if (!closed && inUse.equals(instance.shown().get())) {

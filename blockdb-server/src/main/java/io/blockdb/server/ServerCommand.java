@@ -137,8 +137,8 @@ final class ServerCommand {
 
     /**
      * Reports a {@code server.host} that cannot be resolved, and returns the exit code. DNS or a network interface may
-     * come up after the server. At startup this therefore counts as a failure, which a supervisor retries, rather than
-     * as an invalid setting, which it does not.
+     * come up after the server does. At startup, the exit code is therefore that of a failure, which a supervisor
+     * retries. A supervisor does not retry an invalid setting.
      */
     private int failUnresolved(ServerArguments.Task task, String host) {
         String problem = "server.host: '" + host + "' cannot be resolved";
@@ -203,8 +203,8 @@ final class ServerCommand {
             administered = !config.get(AuthSettings.ENABLED)
                     || server.node().principals().list().stream().anyMatch(Principal::isAdmin);
         } catch (CorruptionException e) {
-            // A corrupt ledger is served read-only, as the warning below explains. An admin's entry may be in the
-            // unreadable part.
+            // A corrupt ledger is served read-only, as the warning below explains. The entry that adds an admin may be
+            // in the ledger's unreadable part.
             err.println("Warning: cannot determine whether there is an admin: " + e.getMessage());
         } catch (UnavailableException e) {
             // The database is already being reopened, so the server continues. The log and /health report the progress.

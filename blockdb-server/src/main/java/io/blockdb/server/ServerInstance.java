@@ -236,8 +236,9 @@ record ServerInstance(
     }
 
     /**
-     * Raises a warning if the cluster has an admin while authentication is off on this member. Checking once, when the
-     * database opens, is usually enough, because the first admin tends to be created before the cluster.
+     * Raises a warning if the cluster has an admin while authentication is off on this member. This is checked only
+     * once, when the database opens. That is usually enough, because the first admin is normally created before the
+     * cluster is formed.
      */
     private static void warnOfIgnoredPermissions(Node node, CallerAuthenticator authenticator, Warnings warnings) {
         try {

@@ -60,8 +60,8 @@ final class ServerLogging {
             List.of("org.eclipse.jetty", "io.javalin", "net.openhft", "org.apache.ratis", "software.amazon.awssdk");
 
     /**
-     * The loggers that by default log only errors, because they repeat their warnings: Ratis about absent members,
-     * unresolved names and short JVM pauses. BlockDB itself reports each absent member once.
+     * The loggers that by default log only errors, because they repeat their warnings. Ratis does so for absent
+     * members, unresolved names and short JVM pauses. BlockDB itself reports each absent member once.
      */
     private static final List<String> REPETITIVE_LOGGERS = List.of(
             "org.apache.ratis.grpc.server",
@@ -223,8 +223,8 @@ final class ServerLogging {
             own.put(SecurityLog.LOGGER, Level.INFO);
             own.put(SecurityLog.READS_LOGGER, Level.INFO);
         }
-        // Set the root level only after these, so that a library that logs secrets never inherits a low level, even
-        // briefly.
+        // Set the libraries' levels before the root level, so that a library that logs secrets never inherits a low
+        // level, even briefly.
         own.forEach((name, level) -> context.getLogger(name).setLevel(level));
         Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
         for (Logger logger : context.getLoggerList()) {

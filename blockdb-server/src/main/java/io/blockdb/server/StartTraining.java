@@ -63,8 +63,8 @@ final class StartTraining {
     }
 
     /**
-     * Prints a warning that the cluster's training did not finish. The {@code blockdb-cds} script shows the user the
-     * lines that begin with its name.
+     * Prints a warning that the cluster's training did not finish. The line begins with {@code blockdb-cds:}, because
+     * that script shows the user only such lines.
      */
     private static void warn(String outcome) {
         System.err.println("blockdb-cds: the training of a cluster " + outcome

@@ -15,8 +15,8 @@ import javax.net.ssl.SSLSocket;
 
 /**
  * A minimal client connection from {@link ClusterTraining} to a member, with TLS and a bearer token. It speaks just
- * enough HTTP/1.1 or gRPC for one call at a time. A real client's classes would end up in the server's class data
- * sharing archive, and Java 25 loads every class in an archive.
+ * enough HTTP/1.1 or gRPC for one call at a time. A real client library would slow down the server's start: its classes
+ * would end up in the class data sharing archive, and Java 25 loads every class in an archive.
  *
  * <p>Threading: not thread-safe.
  */

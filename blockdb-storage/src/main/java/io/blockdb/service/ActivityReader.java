@@ -28,23 +28,24 @@ import org.jspecify.annotations.Nullable;
  * with equal timestamps, the one in the lower shard comes first.
  *
  * @param first the ledger of shard 0, which stores the principals and so the authors' names
- * @param present the snapshot that is queried. A period never ends later unless the request names a cut
+ * @param present the snapshot that is queried. A period ends no later than this snapshot, unless the request or its
+ *     cursor names a later cut
  * @param ledgers reads the pages of all ledgers
  */
 public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
     private static final int SHARE_MIN = 8;
 
     /**
-     * The number of entries to read when a small page is read again, because hiding {@link Bookkeeping} entries left it
-     * short.
+     * The number of entries to read in a second attempt at a page. That attempt is made if the page's limit is below
+     * this number, and the first attempt hid {@link Bookkeeping} entries, which may have left the page short.
      */
     private static final int CANDIDATES_MIN = 250;
 
     /** The queried snapshot of a database, with access to the activity log of each of its ledgers. */
     public interface Ledgers extends StoreSnapshot {
         /**
-         * Returns the block height of each ledger at a past point in time. A time before the first block maps to that
-         * block, which contains no client entry.
+         * Returns the block height of each ledger at a past point in time. A time before a ledger's first block maps to
+         * that first block, which contains no client's entry.
          */
         Cut cutOf(ReadPoint at) throws IOException;
 
@@ -121,7 +122,7 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
 
     /**
      * Returns a warning if the period begins more than a day in the future, which suggests a mistyped year. One day is
-     * tolerated because today's date stands for the end of today.
+     * tolerated because clients often pass the end of today as the start.
      */
     private List<String> futureStart(@Nullable ReadPoint from) {
         Long time = from == null ? null : from.micros();
@@ -189,7 +190,8 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
     }
 
     /**
-     * Returns an empty page for each ledger, to find the sequence at which the period starts there. No entry is read.
+     * Returns an empty page for each ledger, without reading any entry. The pages serve only to find the sequence at
+     * which the period starts in each ledger.
      */
     private List<Part> emptyPages(Cut from, Cut to) throws IOException {
         return ledgers.pages(

@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
 public final class Bookkeeping {
 
     /**
-     * The key that identifies the source database in a connector's position table or in the relay's table. Only the
-     * principal who first wrote this key can write hidden bookkeeping entries.
+     * The key that identifies the source database, in a connector's position table or in the relay's table. An entry
+     * can count as bookkeeping only if its author is the principal who first wrote this key.
      */
     public static final String SOURCE_KEY = "source";
 
@@ -55,8 +55,8 @@ public final class Bookkeeping {
     /**
      * Creates a filter for one page of the activity log.
      *
-     * @param snapshot must be able to read all tables. Checking a tag needs the values, and an auditor's page has
-     *     entries without them
+     * @param snapshot must be able to read all tables. Checking a tag needs the entry's value, which is missing from
+     *     the page if the caller is an auditor without read permission
      */
     Bookkeeping(StoreSnapshot snapshot) {
         this.snapshot = snapshot;

@@ -38,8 +38,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BreakReader {
     /**
-     * The largest tolerated distance between the watermark of a connector or relay and the end of the period. A larger
-     * lag is reported as a recording gap.
+     * How far the watermark of a connector or relay may lag behind the end of the period. A larger lag is reported as a
+     * recording gap.
      */
     private static final long LAG_MICROS_MAX = TimeUnit.MINUTES.toMicros(5);
 
@@ -77,12 +77,12 @@ public final class BreakReader {
         List<StoreSnapshot> read(ReadPoint at) throws IOException;
 
         /**
-         * Returns snapshots like {@link #read}, but possibly older ones, so that a watermark read from them is valid
-         * for the entries of {@code table} up to {@code at}. Every transaction that they show as committed has written
-         * its entries of that table by {@code at}.
+         * Returns snapshots like {@link #read}, from which to read a watermark for {@code table}. They may be older
+         * than {@code at}: they show a cross-shard transaction as committed only if its entries in that table are in
+         * the ledger by {@code at}.
          *
-         * <p>This is needed because a participant shard writes its entries after the commit point, so a watermark can
-         * reach the ledger before the entries that it covers.
+         * <p>A participant shard writes its entries after the commit point. Without the older snapshots, a watermark
+         * could therefore cover entries that have not been written yet.
          */
         default List<StoreSnapshot> readWritten(TableName table, ReadPoint at) throws IOException {
             return read(at);
@@ -197,10 +197,11 @@ public final class BreakReader {
     }
 
     /**
-     * Combines the recordings of all of a table's sources with the recording gaps of the ledgers.
+     * Combines the watermarks and recording gaps of all of a table's sources with the recording gaps of the ledgers.
      *
-     * @param entriesOnly whether the watermark must be valid for evidence files. These contain only entries that are in
-     *     a ledger, whereas reads also see the unresolved parts of committed cross-shard transactions
+     * @param entriesOnly whether the watermark may cover only entries that are already in a ledger, as an evidence file
+     *     requires. An ordinary read also sees the writes of committed cross-shard transactions that are still prepared
+     *     in a shard
      */
     private Recording recording(TableName table, boolean entriesOnly) throws IOException {
         List<Recording> sources = sources(table, entriesOnly).getOrDefault(table.toString(), List.of());
@@ -225,8 +226,8 @@ public final class BreakReader {
             return recording(table, false).warnings();
         }
         Map<String, List<Recording>> sources = sources(null, false);
-        // Group the gaps by kind and start. One gap in the source affects many tables, but ends separately for each,
-        // once that table has been compared with the ledger.
+        // Group the gaps by kind and start. One gap in a source database affects many tables. It has a different end
+        // for each table: the time when that table's rows were compared with the ledger.
         Map<Span, Map<TableName, Span>> events = new LinkedHashMap<>();
         for (TableName name : sources.isEmpty() ? List.<TableName>of() : createdTables(sources::containsKey)) {
             if (shown.test(name)) {
@@ -245,8 +246,8 @@ public final class BreakReader {
 
     /**
      * Returns the warnings for the ledgers' own recording gaps, and for key compromises reported in the period. A
-     * compromise hides no change to a table. But its report may not be in the ledger yet, so the warnings for all
-     * tables mention it.
+     * compromise is no recording gap. It is included because its report may not be a ledger entry yet, and would then
+     * be missing from the activity log.
      */
     private List<String> sentencesOfLedgers() throws IOException {
         List<String> sentences = new ArrayList<>();
@@ -316,8 +317,8 @@ public final class BreakReader {
     }
 
     /**
-     * Returns, by table name, the recording of each connector or relay that writes the table, restricted to the period.
-     * Other shards are contacted only if the database has a connector or a relay.
+     * Returns, by table name, the watermark and the period's recording gaps of each connector or relay that writes the
+     * table. Other shards are contacted only if the database has a connector or a relay.
      */
     private Map<String, List<Recording>> sources(@Nullable TableName only, boolean entriesOnly) throws IOException {
         // The name of a table that a connector captures begins with its PostgreSQL schema and a dot.

@@ -8,8 +8,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cross-shard snapshot, given as one block height for each ledger. A read at a cut also sees the writes of a
- * transaction that is still prepared in a shard at that height, if the transaction's commit record lies within the cut.
+ * A cross-shard snapshot, given as one block height for each ledger. A transaction may be only prepared in a shard at
+ * that shard's height. A read at the cut still sees the transaction's writes, provided that its commit record lies
+ * within the cut.
  *
  * @param heights the height of the newest visible block of each ledger, indexed by shard
  */

@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record Definition(Id id, @Nullable Operation setting) {
     /**
-     * The suffix of the id of a transaction in which cluster members copy a definition between shards without a
-     * client's request.
+     * The suffix that marks the id of an internal transaction, with which cluster members copy a definition from one
+     * shard to another on their own initiative.
      */
     public static final String COPY_SUFFIX = ClientWrites.DEFINITION_COPY_SUFFIX;
 

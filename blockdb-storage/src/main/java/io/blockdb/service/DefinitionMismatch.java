@@ -11,8 +11,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * A schema definition that differs between shard 0 and another shard. Its messages omit key prefixes, hold reasons and
- * constraint expressions, because they also appear in the server's log and in health reports.
+ * A schema definition that differs between shard 0 and another shard. The messages of this class also appear in the
+ * server's log and in health reports, so they omit key prefixes, hold reasons and constraint expressions.
  *
  * @param first the definition in shard 0
  * @param shard the number of the other shard

@@ -98,8 +98,8 @@ public record DiffResult(
     }
 
     /**
-     * Throws the warnings as an {@link IllegalArgumentException} if this is the first page and the whole diff is empty.
-     * Does nothing if there are no warnings.
+     * Throws an {@link IllegalArgumentException} with this result's warnings as its message, if this is the first page
+     * and the whole diff is empty. Does nothing if there are no warnings.
      *
      * @param pages reads the later pages
      */
@@ -110,9 +110,9 @@ public record DiffResult(
     }
 
     /**
-     * Throws if the query finds changes when its author is interpreted as an end user, which the caller may have meant.
-     * A search for a principal's id never matches an end user, because an application could otherwise impersonate a
-     * principal.
+     * Throws if a query that found nothing for a principal's id does find changes for an end user of that name, which
+     * the caller may have meant. The original search cannot simply include the end user, because an application could
+     * then impersonate a principal.
      */
     private static void rejectIfEndUserMatches(DiffQuery asEndUser, Pages pages) throws IOException {
         if (!findsNothing(pages.read(asEndUser), asEndUser, pages)) {

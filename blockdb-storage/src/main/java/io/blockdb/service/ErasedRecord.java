@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param remaining the number of values that the key still has; see {@link ErasedRevisions#remaining}
  * @param last the newest erasure, with the locations where copies of any of the values may remain; null if none of the
  *     revisions ever had a value
- * @param warnings messages about other locations of copies, as in {@link io.blockdb.db.ErasureCopies#warnings}. They
- *     cover all revisions, and are present even if {@code last} is null
+ * @param warnings messages about other locations of copies, as in {@link io.blockdb.db.ErasureCopies#warnings}. These
+ *     messages cover all revisions, and are present even if {@code last} is null
  */
 public record ErasedRecord(
         long erased, long remaining, @Nullable ErasedValue last, List<String> warnings) {}

@@ -63,8 +63,9 @@ public record LedgerEvidence(
         if (micros == null) {
             return new MomentProof.Ledger(height, checkpoint.note(), null, null);
         }
-        // A block with an earlier timestamp may have been in flight when the height was resolved. A single ledger's
-        // snapshot can advance to include it, but that could make a cross-shard snapshot inconsistent.
+        // A block with a timestamp up to the requested time may still have been in flight when the height was resolved.
+        // With a single ledger, advance to include such blocks. In a cross-shard snapshot, advancing one ledger could
+        // break consistency.
         long last = height;
         while (!inCut && last + 1 < size && db.block(last + 1).timestamp() <= micros) {
             last++;
@@ -78,8 +79,8 @@ public record LedgerEvidence(
     }
 
     /**
-     * Returns a receipt, without its value, that proves a block's header. It is for an entry of the block that the
-     * caller may see or has written. Returns null if there is no such entry, because the header would then let the
+     * Returns a receipt that proves a block's header: the receipt, without the value, of an entry in the block that the
+     * caller may see or has written. Returns null if there is no such entry, because the receipt's hashes would let the
      * caller test guesses about the block's entries.
      */
     private @Nullable Receipt header(long height, Checkpoint checkpoint, ReceiptRights permissions) throws IOException {
@@ -139,7 +140,7 @@ public record LedgerEvidence(
 
     /**
      * Returns the receipt of an entry, against an existing checkpoint if possible. A committed write is final, so any
-     * checkpoint that covers it is enough, and each new checkpoint costs the client a further check.
+     * checkpoint that covers the entry is enough. A new checkpoint would only cost the client a further check.
      */
     private Receipt receipt(long sequence) throws IOException {
         if (cosigner != null) {

@@ -105,8 +105,8 @@ public final class LocalStore implements HostedStore {
     public CompletableFuture<Tx> begin(Tx.Options options) {
         String id = options.id();
         CompletableFuture<Void> current = Task.start(() -> replica.awaitCurrent(options.consistency(), 0));
-        // The ledger's first transaction with an id causes a write. The thread that applies the Raft log may complete
-        // this future, and must not wait for that write, so continue in the pool.
+        // Continue in the pool, because beginning the ledger's first transaction with an id waits for a write. The
+        // future may be completed by the thread that applies the Raft log, which must never wait for a write.
         return Task.after(current, ForkJoinPool.commonPool(), () -> {
             BlockDb db = replica.database();
             Transactions all = db.transactions();

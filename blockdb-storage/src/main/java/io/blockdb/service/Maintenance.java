@@ -60,9 +60,9 @@ public interface Maintenance {
      * Records that a retired signing key was compromised, like {@code BlockDb.reportStolenKey}. A server records the
      * authenticated caller as the author.
      *
-     * @param kept a checkpoint saved before the compromise, at which the key's validity ends; null to end it at the
-     *     key's retirement
-     * @return true if the report is in the ledger; false if it is in effect, but still waits to be appended
+     * @param kept a checkpoint saved before the compromise, at which the key's validity ends; null to end the validity
+     *     at the key's retirement
+     * @return true if the report is in the ledger; false if the report is in effect, but still waits to be appended
      */
     boolean reportStolenKey(String keyId, @Nullable Checkpoint kept) throws IOException;
 

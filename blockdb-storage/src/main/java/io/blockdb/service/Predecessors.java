@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Gives the command line and the server access to a database's predecessors: the earlier ledgers that it continues.
- * Each is recorded as a released legal hold that contains the predecessor's last checkpoint.
+ * Gives the command line and the server access to a database's <i>predecessors</i>: the earlier ledgers that the
+ * database continues. Each predecessor is recorded as a released legal hold that contains the predecessor's last
+ * checkpoint.
  */
 public final class Predecessors {
     private Predecessors() {}

@@ -36,12 +36,12 @@ public record ReadNotes(List<String> expiry, List<String> breaks) {
     }
 
     /**
-     * Computes the {@link ReadNotes} for a read. A read of the current state has none, and costs nothing here. All
-     * other calls may block. A failure becomes a warning, so that the read itself still succeeds.
+     * Computes the {@link ReadNotes} for a read. A read of the current state gets no notes, and costs nothing here. For
+     * any other read, the methods may block. A failure becomes a warning, so that the read itself still succeeds.
      *
-     * <p>Clients pin reads of the current state to a cut (explicit block heights). A server therefore does less work
-     * for a read at a cut: it compares fewer keys, and does not look for recording gaps. The command line passes a cut
-     * only if its user supplied one.
+     * <p>Clients also use a cut (explicit block heights) to pin ordinary reads of the current state, which must stay
+     * cheap. A server therefore does less work for a read at a cut: it compares fewer keys, and does not look for
+     * recording gaps. The command line does the full work, because it passes a cut only if its user supplied one.
      *
      * <p>Threading: thread-safe.
      */
@@ -86,8 +86,8 @@ public record ReadNotes(List<String> expiry, List<String> breaks) {
         }
 
         /**
-         * Creates a finder for a server. Send its warnings only with a successful response from {@code guarded}, which
-         * has checked the permission to read the table.
+         * Creates a finder for a server. The finder's search checks no permissions, so send its warnings only after
+         * {@code guarded} has allowed the read itself.
          *
          * @param unguarded the store that is searched for expired records. That search reveals no record, so it
          *     bypasses the read audit log
@@ -224,8 +224,8 @@ public record ReadNotes(List<String> expiry, List<String> breaks) {
         }
 
         /**
-         * Opens a snapshot for the expiry check. A server reads a cut with eventual consistency: a member either has
-         * the cut's blocks or rejects it, so a second round trip to the leader is unnecessary.
+         * Opens a snapshot for the expiry check. A server reads at a cut with eventual consistency, which saves a round
+         * trip to the leader. That is safe because a member that lacks the cut's blocks rejects the read.
          */
         private StoreSnapshot read(ReadPoint at) throws IOException {
             return Task.await(searched.read(mayBePinned(at) ? at.consistency(Consistency.EVENTUAL, 0) : at));

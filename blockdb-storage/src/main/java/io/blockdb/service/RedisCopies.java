@@ -3,10 +3,7 @@ package io.blockdb.service;
 import io.blockdb.base.TableName;
 import io.blockdb.db.erasure.ErasureWarnings;
 
-/**
- * Exposes to the server the storage engine's warnings about copies of an erased Redis value, so that both use the same
- * wording.
- */
+/** Lets the server use the storage engine's wording for warnings that copies of an erased Redis value may remain. */
 public final class RedisCopies {
     private RedisCopies() {}
 

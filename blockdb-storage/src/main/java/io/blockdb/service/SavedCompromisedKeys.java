@@ -69,8 +69,9 @@ public final class SavedCompromisedKeys {
     }
 
     /**
-     * Records in a closed data directory the compromises of its own keys that its ledger lacks, and returns the ids of
-     * those keys. See {@link CompromisedKeyFiles#storeInLedger}.
+     * Adds the reports of this set to the ledger in a closed data directory, and returns the ids of the reported keys.
+     * Skips the keys of other ledgers, and the reports that the ledger already has. See
+     * {@link CompromisedKeyFiles#storeInLedger}.
      */
     public Set<String> loadInto(Path directory) throws IOException {
         Map<String, KeyEnd> lacking = ends.isEmpty() ? Map.of() : lackingIn(directory);
@@ -86,7 +87,8 @@ public final class SavedCompromisedKeys {
             Map<String, KeyEnd> effective = db.stolenKeys();
             Map<String, KeyEnd> lacking = new TreeMap<>();
             ends.forEach((key, end) -> {
-                // After a restore, a key's effective end can be earlier than any recorded report says, so check both.
+                // After a restore, a key's validity can end earlier than any report in the ledger says. So compare with
+                // the effective end as well as with the reports.
                 boolean known = end.equals(effective.get(key.keyId()))
                         || CompromisedKeys.of(key.keyId(), breaks).stream()
                                 .anyMatch(compromise -> compromise.blocks() <= end.size());

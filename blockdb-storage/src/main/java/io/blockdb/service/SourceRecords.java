@@ -59,9 +59,9 @@ public final class SourceRecords {
     public static final String LOSS_PREFIX = "lost/";
 
     /**
-     * The suffix of the source id in a relay's {@link #TABLE_PREFIX} key that marks a table with {@link RelayPeriod}
-     * records. Release 0.5.0 does not read those records. It takes the suffix as part of the id, finds no watermark,
-     * and so never reports the table as free of gaps.
+     * The suffix that a relay appends to the source id in a {@link #TABLE_PREFIX} key if the table has
+     * {@link RelayPeriod} records. Release 0.5.0 does not read those records, and so must never report such a table as
+     * free of gaps. The suffix ensures that: the release takes it as part of the id, and finds no watermark.
      */
     public static final String ROWS_SUFFIX = "+rows";
 
@@ -75,7 +75,10 @@ public final class SourceRecords {
     private static final int PAGE_REVISIONS = 100;
     private static final int PAGE_BYTES = 1 << 20;
 
-    /** This limit and the next bound the memory needed to parse an untrusted JSON value. */
+    /**
+     * The maximum number of fields that are read from an untrusted JSON value. Together with {@link #PATH_LENGTH_MAX},
+     * it bounds the memory for parsing.
+     */
     private static final int FIELDS_MAX = 50_000;
 
     private static final int PATH_LENGTH_MAX = 32;
@@ -88,7 +91,7 @@ public final class SourceRecords {
     /**
      * An interval that a relay records for a table of SQL rows: either a recording gap, or a comparison of all rows
      * with the ledger. Both times are in the record's key, as fixed-width microseconds since the Unix epoch. The keys
-     * therefore sort by time, and a reader can skip the many gaps that share a start.
+     * therefore sort by time, and a reader can skip over all but the longest of the gaps that share a start.
      */
     public record RelayPeriod(long from, long until) {
         /** The key prefix for intervals in which rows changed without being recorded. The table's name follows. */
@@ -260,8 +263,9 @@ public final class SourceRecords {
         long watermark = number(position, position.containsKey("/reached") ? "/reached" : "/latest");
         Map<String, Recording> found = new TreeMap<>();
         for (Map.Entry<String, List<Span>> table : tables.entrySet()) {
-            // While a table is in doubt, its watermark stays at the start of the doubt. Rows that a schema migration
-            // has rewritten arrive only once the table is compared with the ledger.
+            // A table is "in doubt" while it waits to be compared with PostgreSQL, for example after a schema migration
+            // has rewritten its rows. Those rows arrive only with the comparison, so the table's watermark stays at the
+            // time when it was last known to be in sync.
             long doubted = position.containsKey("/doubts")
                     ? number(get(end, positions, TABLE_PREFIX + table.getKey()), "/doubt/since")
                     : 0;
@@ -278,9 +282,9 @@ public final class SourceRecords {
     }
 
     /**
-     * Returns a connector's recording gaps by table name. For a single table, this merges all revisions of its record,
-     * so that a later write cannot hide a gap. For all tables that would be too expensive, so only the newest revisions
-     * are read.
+     * Returns a connector's recording gaps by table name. For a single table, this merges all revisions of the record
+     * that lists the gaps, so that a later write cannot hide a gap. For all tables that would be too expensive, so only
+     * the newest revisions are read.
      */
     private Map<String, List<Span>> breaksIn(TableName positions) throws IOException {
         Map<String, List<Span>> tables = new TreeMap<>();
@@ -354,8 +358,8 @@ public final class SourceRecords {
     private Recording ofRelayed(String table, Map<String, Long> sources) throws IOException {
         long first = Collections.min(sources.values());
         long watermark = Long.MAX_VALUE;
-        // For a source of SQL rows, the initial load ends with the first comparison. For any other source, it ends with
-        // the first change.
+        // For a source that sends SQL rows, the initial load ends with the first comparison of all rows with the
+        // ledger. For any other source, it ends with the first change.
         long loaded = Long.MAX_VALUE;
         boolean hasRows = false;
         for (Map.Entry<String, Long> source : sources.entrySet()) {
@@ -366,7 +370,8 @@ public final class SourceRecords {
             } else {
                 loaded = Math.min(loaded, source.getValue());
             }
-            // A source that started after the first one does not hold the watermark back before its own first change.
+            // A source that joined later has no changes before its first one, so it cannot hold the table's watermark
+            // below that time.
             long begun = source.getValue() == first ? 0 : source.getValue() - 1;
             watermark = Math.min(watermark, Math.max(begun, watermarkOf(id)));
         }
@@ -439,8 +444,8 @@ public final class SourceRecords {
 
     /**
      * Returns a relay source's watermark at the period's end, or {@link Long#MAX_VALUE} if the source was retired at
-     * that watermark. A retired source looks like one whose relay is down, so the operator must mark its last watermark
-     * as final. A later watermark from a relay cancels that mark.
+     * that watermark. A retired source cannot be told from one whose relay is down, so the operator marks the source's
+     * last watermark as final. A later watermark from a relay cancels that mark.
      */
     private long watermarkOf(String source) throws IOException {
         Map.Entry<String, Long> then = newestWatermark(end, source);

@@ -63,10 +63,15 @@ public interface Store {
     Commit define(List<Operation> definitions, String author) throws IOException;
 
     /**
-     * Creates a table, or reconciles the request with an existing table. An existing table keeps its
-     * {@code erase_after} and its constraint. It adopts a longer {@code keep} unless that exceeds its
-     * {@code erase_after}, and state proofs unless they were explicitly disabled. A different policy or
-     * {@code erasable} flag is rejected. {@link #define(List, String)} treats these definitions in the same way.
+     * Creates a table. If the table already exists:
+     * <ul>
+     *   <li>A different policy or {@code erasable} flag is rejected.
+     *   <li>The table keeps its {@code erase_after} and its constraint.
+     *   <li>A longer {@code keep} is adopted, unless it exceeds the table's {@code erase_after}.
+     *   <li>Requested state proofs are enabled, unless they were explicitly disabled before.
+     * </ul>
+     *
+     * <p>{@link #define(List, String)} treats these definitions in the same way.
      *
      * @param definitions the result of {@link TableDefinitions#create}
      */

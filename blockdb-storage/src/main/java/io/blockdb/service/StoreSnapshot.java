@@ -35,8 +35,8 @@ public interface StoreSnapshot {
     long entries() throws IOException;
 
     /**
-     * Returns a sequence that is greater than that of every entry of the key in this snapshot, and no greater than that
-     * of any later entry of the key.
+     * Returns the sequence at which this snapshot ends for a key. The key's entries in this snapshot have lower
+     * sequences, and its later entries have this sequence or a higher one.
      */
     default long nextSequence(TableName table, byte[] key) throws IOException {
         return entries();

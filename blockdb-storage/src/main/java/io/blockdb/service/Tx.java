@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A transaction on a {@link Store}. It is strictly serializable, and has the same limits as a {@link Transaction}. In a
- * sharded database, its reads are guaranteed to be mutually consistent only if it commits successfully or is read-only.
+ * sharded database, a read-write transaction's reads are guaranteed to be mutually consistent only if the transaction
+ * goes on to commit.
  *
  * <p>Threading: not thread-safe.
  */
@@ -28,8 +29,8 @@ public interface Tx {
      * @param readOnly whether the transaction only reads, in which case it may read any amount
      * @param consistency the consistency level of the initial snapshot. The commit is always validated against the
      *     newest state
-     * @param verified whether the author will verify the commit, and so must be able to tell where its entries begin in
-     *     the block
+     * @param verified whether the author will verify the commit. The author must then be able to tell where the
+     *     transaction's entries begin in their block
      */
     record Options(@Nullable String id, String author, boolean readOnly, Consistency consistency, boolean verified) {
         /** Creates options for a transaction whose author will not verify the commit. */

@@ -20,10 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Feeds the change stream's lagging watchers by reading earlier entries from the ledger. It reads one bounded slice at
- * a time, and never more than the watcher's buffer can hold, so each watcher sets its own pace. A watcher that has
- * caught up is handed to the {@link FeedDispatcher}, which returns it if it has dispatched further entries in the
- * meantime.
+ * Feeds the change stream's lagging watchers by reading earlier entries from the ledger. It reads one bounded
+ * <i>slice</i> of blocks at a time, and stops when the watcher's buffer is full, so each watcher sets its own pace. A
+ * watcher that has caught up is handed to the {@link FeedDispatcher}. The dispatcher hands the watcher back if further
+ * entries were dispatched in the meantime.
  *
  * <p>For a watcher of a single key, the entries are looked up in the index, unless only a few remain to be scanned.
  *
@@ -32,14 +32,17 @@ import org.slf4j.LoggerFactory;
 final class CatchUpFeeder {
     private static final Logger LOG = LoggerFactory.getLogger(CatchUpFeeder.class);
 
-    /** The number of bytes of blocks after which a slice ends, so that other watchers get their turn. */
+    /** The number of block bytes that are read for one watcher before other watchers get their turn. */
     private static final long SLICE_BYTES = 4 << 20;
     /**
      * The largest backlog, in entries, that is scanned sequentially for a single-key watcher. For a larger one, the
      * key's entries are looked up in the index.
      */
     static final long ENTRIES_READ_THROUGH = 2_000;
-    /** The maximum number of a key's sequences to fetch from the index at once. */
+    /**
+     * The maximum number of a key's entries to look up in the index. If the backlog has more entries of the key, it is
+     * scanned sequentially instead.
+     */
     static final int SEQUENCES_MAX = 100_000;
     /** The delay before retrying if the database is not open, a read fails, or the memory for events is exhausted. */
     static final long RETRY_MILLIS = 50;
@@ -60,7 +63,7 @@ final class CatchUpFeeder {
         void terminate(Watcher watcher, ErrorCode code, String message);
     }
 
-    /** The state of a lagging watcher after one slice of catching up. */
+    /** The state of a lagging watcher after one round of catch-up reading. */
     enum Outcome {
         /** All published entries have been delivered to the watcher's buffer. */
         UP_TO_DATE,

@@ -6,9 +6,9 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watcher's position in the change stream, sent to clients as an opaque event id for resuming. It identifies the
- * ledger and the block just before the position. The server can therefore detect that entries it has already sent were
- * lost and replaced, for example by a restore.
+ * A watcher's position in the change stream, sent to clients as an opaque event id for resuming. The id also identifies
+ * the ledger, and the block just before the position. When a client resumes, the server can therefore detect that
+ * entries already sent were lost and replaced, for example by a restore.
  *
  * @param ledger the id of the watched ledger
  * @param next the sequence of the first entry that has not been processed for the watcher

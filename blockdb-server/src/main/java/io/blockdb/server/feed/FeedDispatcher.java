@@ -102,8 +102,8 @@ final class FeedDispatcher implements Runnable {
     }
 
     /**
-     * Queues a watcher that has just caught up, to become live. It is handed back if the dispatcher has moved past its
-     * position in the meantime.
+     * Queues a watcher that has just caught up, so that it receives new entries from this dispatcher. If the dispatcher
+     * has meanwhile moved past the watcher's position, the watcher returns to catch-up reading instead.
      */
     void join(Watcher watcher) {
         joining.add(watcher);
@@ -122,8 +122,8 @@ final class FeedDispatcher implements Runnable {
     }
 
     /**
-     * Wakes the dispatcher after a block is published. Without live watchers it does nothing, which saves each commit
-     * the wake-up.
+     * Wakes the dispatcher after a block is published. Does nothing while no watcher is live (caught up), which saves
+     * each commit the cost of the wake-up.
      */
     private void published() {
         if (reader != null) {
@@ -246,7 +246,8 @@ final class FeedDispatcher implements Runnable {
         if (source.now() == feed) {
             LOG.warn("The change stream cannot read published entries: {}", String.valueOf(e.getMessage()), e);
         }
-        // Each watcher retries the read through CatchUpFeeder, which terminates its stream if that fails too.
+        // Each watcher retries the read through CatchUpFeeder, which terminates the watcher's stream if the retries
+        // fail too.
         markAllLagging();
     }
 

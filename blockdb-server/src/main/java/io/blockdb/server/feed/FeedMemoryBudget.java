@@ -16,7 +16,8 @@ final class FeedMemoryBudget {
     /**
      * Creates a budget of {@code max} bytes.
      *
-     * @param memory the account that charges the same bytes to the server-wide budget
+     * @param memory the account through which reservations are also charged to the server-wide budget, except those
+     *     that are forced
      */
     FeedMemoryBudget(long max, MemoryBudget.Account memory) {
         this.max = max;

@@ -24,8 +24,8 @@ final class FeedPageReader implements ShardSource {
     /** The number of bytes of scanned blocks after which a page ends, however few entries have matched. */
     private static final long SCAN_BYTES = 1 << 20;
     /**
-     * The timeout of a long poll for new entries. It is short, because a replica cannot move to another member during a
-     * call.
+     * The timeout of a long poll for new entries. It is short, because a call in progress delays moving the replica to
+     * another member.
      */
     private static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -63,9 +63,9 @@ final class FeedPageReader implements ShardSource {
     }
 
     /**
-     * Reads a page from a replica of any release, falling back to {@link ShardSource#read} without batch boundaries. An
-     * older replica cannot filter by a list of tables, so such a watch keeps failing with {@link NotServedException}
-     * until the replica is upgraded.
+     * Reads a page with its batch boundaries. If the replica is of an older release, falls back to
+     * {@link ShardSource#read}, which reports no boundaries. Such a replica cannot filter by a list of tables either,
+     * so if {@code listed} is not empty, this throws {@link NotServedException} until the replica is upgraded.
      */
     static BatchPage readFrom(ShardSource source, Query query, List<TableName> listed) throws IOException {
         try {

@@ -83,8 +83,8 @@ final class ShardCatchUpStep {
             } else if (pagesLeft-- == 0) {
                 break;
             } else {
-                // Allow an oversized batch only now that nothing else can be sent, so that a round holds at most one at
-                // a time.
+                // A batch may exceed the page size only here, when the merge cannot continue without it. A round
+                // therefore holds at most one oversized batch at a time.
                 remainders.add(read(oldest.lane, true));
             }
         }

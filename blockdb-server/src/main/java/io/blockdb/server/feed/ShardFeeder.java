@@ -27,10 +27,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The {@link Feeder} of a sharded cluster. One thread tails each watched shard, and passes its new entries to the
- * {@link ShardTailDispatcher}. A lagging watcher is served by {@link ShardCatchUpStep}s until that dispatcher takes it
- * over. Every read carries its position and can go to any replica, so moving a shard between members needs no handling
- * here.
+ * The {@link Feeder} of a sharded cluster. For each watched shard, one thread polls for new entries, and passes them to
+ * the {@link ShardTailDispatcher}. A lagging watcher is served by {@link ShardCatchUpStep}s until that dispatcher takes
+ * the watcher over. Every read request includes its start position and can go to any replica, so moving a shard between
+ * members needs no handling here.
  */
 final class ShardFeeder implements Feeder {
     private static final Logger LOG = LoggerFactory.getLogger(ShardFeeder.class);
@@ -52,8 +52,8 @@ final class ShardFeeder implements Feeder {
 
     private final ShardSources sources;
     /**
-     * The circuit breaker for starting watches. It is separate from that for reads, because a shard without a quorum
-     * can still be read, but cannot start a watch.
+     * The circuit breaker for the calls that start a watch. Reads have a separate one, because a shard without a quorum
+     * can still be read, although no watch can start on it.
      */
     private final ShardCircuitBreaker starts;
 
@@ -64,8 +64,8 @@ final class ShardFeeder implements Feeder {
     private final Semaphore pagePermits = new Semaphore(PAGES_AT_ONCE, true);
     private final ExecutorService perShard = Executors.newCachedThreadPool(DaemonThreads.numbered("feed-shard-"));
     /**
-     * The pool for catch-up steps, which block on other members. They must not run on the {@link Feed}'s workers, which
-     * also recheck permissions.
+     * The pool for catch-up reading, which blocks on other members. The {@link Feed}'s workers must not do this work,
+     * because blocking them would delay the periodic permission checks.
      */
     private final ScheduledThreadPoolExecutor mergers;
 

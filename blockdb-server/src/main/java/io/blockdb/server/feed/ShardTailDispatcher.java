@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * watch.
  *
  * <p>For each watched shard it keeps a <i>tail</i>, a bounded in-memory buffer of the newest entries. A watcher that is
- * catching up gets its last missing entries from the tails. Without them, it would never be up to date in several busy
- * shards at the same instant.
+ * catching up gets its last missing entries from the tails. Without the tails, a watcher could never be up to date in
+ * several busy shards at the same instant.
  *
  * <p>Threading: thread-safe. No ledger read or network write happens under the lock.
  */
@@ -41,8 +41,8 @@ final class ShardTailDispatcher {
     private final Map<Integer, Tail> tails = new HashMap<>();
 
     /**
-     * The live watchers, with their positions. In each shard, a live watcher's effective position is the later of its
-     * stored position and the end of the tail.
+     * The live (caught-up) watchers, with their positions. A stored position is advanced lazily: if it is before the
+     * end of the shard's {@link Tail}, that end is the watcher's real position.
      */
     @GuardedBy("this")
     private final Map<Watcher, WatchProgress> live = new HashMap<>();
@@ -62,8 +62,8 @@ final class ShardTailDispatcher {
         }
 
         /**
-         * Appends an entry, and evicts the oldest entries beyond the size limit. An erasure empties the tail, which may
-         * contain the erased value.
+         * Appends an entry to this buffer, and evicts the oldest entries beyond the size limit. An erasure empties the
+         * buffer, because the buffer may contain the erased value.
          */
         void add(ShardEvent event) {
             FeedEntry entry = event.entry;
@@ -78,9 +78,9 @@ final class ShardTailDispatcher {
         }
 
         /**
-         * Returns whether this tail can supply all entries from a watcher's position on. Entries from before the watch
-         * began are never served from the tail, because an acknowledged erasure of one of them may not have arrived
-         * here yet.
+         * Returns whether this buffer can supply all entries from a watcher's position on. It never supplies entries
+         * from before the watch began. One of those may have been erased by then, without the erasure having reached
+         * this buffer yet.
          */
         boolean covers(WatchProgress.WatchCursor cursor) {
             return cursor.position().next() >= Math.max(cursor.began.next(), end.next() - entries.size());
@@ -98,8 +98,8 @@ final class ShardTailDispatcher {
     }
 
     /**
-     * Registers a new watcher of a shard. Returns true if that created the shard's tail, in which case the caller must
-     * start a thread to read the shard.
+     * Registers a new watcher of a shard. Returns true if that created the shard's {@link Tail}, in which case the
+     * caller must start a thread to read the shard.
      */
     synchronized boolean watch(WatchProgress.WatchCursor cursor) {
         boolean created = tails.putIfAbsent(cursor.shard, new Tail(cursor.began)) == null;
@@ -117,7 +117,7 @@ final class ShardTailDispatcher {
 
     /**
      * Returns the position from which a shard's reader thread continues. If the shard has no watchers left, discards
-     * its tail and returns null.
+     * the shard's {@link Tail} and returns null.
      */
     synchronized @Nullable FeedPosition endOrDrop(int shard) {
         if (tail(shard).watchers == 0) {
@@ -142,8 +142,9 @@ final class ShardTailDispatcher {
     }
 
     /**
-     * Delivers a watcher's missing entries from the tails, and makes it live. Returns {@code MORE} if the tails do not
-     * reach back to its position, and {@code FULL} if its buffer fills up first.
+     * Delivers the entries that a watcher still lacks from the in-memory {@link Tail} buffers, and from then on sends
+     * the watcher new entries. Returns {@code MORE} if the tails do not reach back to the watcher's position, and
+     * {@code FULL} if the watcher's send buffer fills up first.
      */
     synchronized CatchUpFeeder.Outcome join(Watcher watcher, WatchProgress progress) {
         if (watcher.isEnding()) {
@@ -191,7 +192,7 @@ final class ShardTailDispatcher {
         }
     }
 
-    /** Appends a shard's next entries to its tail, and sends them to the matching live watchers. */
+    /** Appends a shard's next entries to its {@link Tail}, and sends them to the matching live (caught-up) watchers. */
     void publish(Queue<ShardEvent> page) {
         pendingPages.add(page);
         Set<Watcher> fed = new HashSet<>();
@@ -222,8 +223,8 @@ final class ShardTailDispatcher {
     }
 
     /**
-     * Advances a live watcher's positions to the ends of the tails, past the entries that did not match its filter, and
-     * returns them.
+     * Advances a live watcher's position in each shard to the end of the shard's {@link Tail}, and returns the
+     * positions. The skipped entries are those that did not match the watcher's filter.
      */
     @GuardedBy("this")
     private WatchProgress current(Watcher watcher) {

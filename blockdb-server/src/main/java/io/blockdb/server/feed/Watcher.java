@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * One subscriber of the change stream: its position in the ledger, and its buffer of events to send.
  *
- * <p>A watcher is fed by a catch-up worker while it lags, and by the dispatcher once it is live. These pass it to each
- * other through their queues, so it has only one <i>feeder</i> at a time. The buffer is bounded, and holds whole
- * events. If an event does not fit, the watcher returns to catch-up reading once the buffer has drained. A slow watcher
- * therefore uses only the memory of its buffer, and blocks nobody.
+ * <p>A watcher has only one <i>feeder</i> at a time: a catch-up worker while it lags, and the dispatcher once it is
+ * <i>live</i>, that is, has caught up. The two hand the watcher over through their queues. The buffer is bounded, and
+ * holds whole events. If an event does not fit, the watcher returns to catch-up reading once the buffer has drained. A
+ * slow watcher therefore uses only the memory of its buffer, and blocks nobody.
  *
  * <p>Threading: only the current feeder may call {@link #offer} and use the feeder's fields. Any thread may call the
  * other methods.
@@ -41,7 +41,7 @@ final class Watcher implements EventSink.WriteCallback {
     private final int bytesMax;
     private final Owner owner;
 
-    // ---- Fields of the current feeder.
+    // ---- Fields that only the thread currently feeding this watcher may use.
 
     /** The sequence of the first entry that has not been processed for this watcher. */
     private long next;
@@ -125,7 +125,7 @@ final class Watcher implements EventSink.WriteCallback {
         return request.form();
     }
 
-    // ---- Methods for the current feeder.
+    // ---- Methods for the thread that currently feeds this watcher.
 
     long next() {
         return next;
@@ -183,8 +183,9 @@ final class Watcher implements EventSink.WriteCallback {
     }
 
     /**
-     * Returns how much the watcher may see of a matching entry in a table. If it may see nothing of a table that it
-     * named, it becomes {@linkplain #isDenied denied}, so call this only when delivering an entry.
+     * Returns how much the watcher may see of a matching entry in a table. Call this only when delivering an entry,
+     * because it has a side effect: a watcher that asked for the table by name, but may see nothing, becomes
+     * {@linkplain #isDenied denied}.
      */
     FeedPermissions.EntryVisibility admit(TableName table) {
         FeedPermissions.EntryVisibility visibility = rights().of(table);
@@ -196,8 +197,8 @@ final class Watcher implements EventSink.WriteCallback {
     }
 
     /**
-     * Returns whether the watcher has been denied an entry of a table that it named. It then receives no further events
-     * or positions, because resuming from them would silently skip that entry.
+     * Returns whether an entry was withheld from the watcher, in a table that it asked for by name. The watcher then
+     * receives no further events or heartbeats, because resuming from their ids would silently skip that entry.
      */
     boolean isDenied() {
         return denied;
@@ -208,8 +209,8 @@ final class Watcher implements EventSink.WriteCallback {
     }
 
     /**
-     * Signals that the watcher has caught up, by buffering a heartbeat with its position. This applies only to a
-     * watcher of a list of tables.
+     * Buffers a heartbeat with the watcher's position, to signal that the watcher has caught up. Does nothing unless
+     * the watcher's filter is a list of tables.
      */
     void caughtUp(String id) {
         if (!selection().listed().isEmpty()) {

@@ -72,7 +72,8 @@ public final class BlockService {
                 }
             }
         }
-        // A corrupt ledger always has a next page, so that the client requests it and gets the corruption error.
+        // If the ledger is corrupt, always report a next page, so that the client requests that page and gets the
+        // corruption error.
         return new Headers(page, to < blocks || !db.engine().isWhole() ? Long.valueOf(to) : null);
     }
 

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reissues proofs against an <i>endorsed</i> checkpoint: one that witnesses have cosigned or a timestamp authority has
- * stamped. It uses the endorsements that the anchors have already returned, and waits only for one that is already in
- * progress. A reissued proof reveals nothing new, so it needs no further permission.
+ * stamped. It uses the endorsements that the anchors have already returned, and waits only for a request to an anchor
+ * that is already in progress. A reissued proof reveals nothing new, so it needs no further permission.
  *
  * <p>Threading: thread-safe. Calls block.
  */

@@ -51,8 +51,8 @@ public final class EvidenceFiles {
     private final NodeShards.@Nullable ServiceLocator<PartWriter> partWriters;
 
     /**
-     * Limits this member to writing one part at a time, including parts for other members, because writing a part holds
-     * several copies of it in memory.
+     * Limits this member to writing one shard's part of an evidence file at a time, even if other members request parts
+     * too. Writing a part holds several copies of it in memory.
      */
     private final Semaphore writePermit = new Semaphore(1, true);
 
@@ -62,29 +62,29 @@ public final class EvidenceFiles {
      */
     public interface PartWriter {
         /**
-         * Writes a part with the histories of the selected records, covering every write that the ledger has
-         * acknowledged. For a table with state proofs, it includes the proof of completeness. See
-         * {@link EvidenceWriter#write}.
+         * Writes the shard's part of an evidence file with the histories of the selected records, covering every write
+         * that the ledger has acknowledged. For a table with state proofs, the part includes the proof of completeness.
+         * See {@link EvidenceWriter#write}.
          */
         byte[] part(EvidenceSelection selection, EvidenceRights rights, String page, long made, int bytesMax)
                 throws IOException;
 
         /**
-         * Writes a part like {@link #part}, but without the proof of completeness. A member of release 0.1.0 rejects
-         * this call.
+         * Writes the shard's part of an evidence file like {@link #part}, but without the proof of completeness. A
+         * member of release 0.1.0 rejects this call.
          */
         byte[] partWithoutCompleteness(
                 EvidenceSelection selection, EvidenceRights rights, String page, long made, int bytesMax)
                 throws IOException;
 
         /**
-         * Writes a part with the result of a query; see {@link AnswerWriter#write}. A member of release 0.3.0 rejects
-         * this call.
+         * Writes the shard's part of an evidence file with the result of a query; see {@link AnswerWriter#write}. A
+         * member of release 0.3.0 rejects this call.
          */
         byte[] answer(AnswerRequest request, int bytesMax) throws IOException;
 
         /**
-         * Writes a part with record histories like {@link #part}, but in format version 4, which adds recording gaps. A
+         * Writes the shard's record histories like {@link #part}, but in format version 4, which adds recording gaps. A
          * member of release 0.4.0 rejects this call.
          */
         byte[] partWithBreaks(
@@ -99,16 +99,16 @@ public final class EvidenceFiles {
                 throws IOException;
 
         /**
-         * Writes a part with a query's result like {@link #answer}, but in format version 4, which adds recording gaps.
-         * A member of release 0.4.0 rejects this call.
+         * Writes the shard's query result like {@link #answer}, but in format version 4, which adds recording gaps. A
+         * member of release 0.4.0 rejects this call.
          */
         byte[] answerWithBreaks(AnswerRequest request, Recording recording, boolean admin, int bytesMax)
                 throws IOException;
 
         /**
-         * Writes a part like {@link #answerWithBreaks}, with the guarantee that it discloses no record outside the
-         * query's result. The separate method provides that guarantee, because a member of release 0.5.0, which might
-         * add such records, rejects this call.
+         * Writes the shard's query result like {@link #answerWithBreaks}, and discloses no record outside that result.
+         * A member of release 0.5.0 might add such records. This is a separate method so that such a member rejects the
+         * call.
          */
         byte[] answerWithoutOtherRecords(AnswerRequest request, Recording recording, boolean admin, int bytesMax)
                 throws IOException;
@@ -202,8 +202,9 @@ public final class EvidenceFiles {
     }
 
     /**
-     * Creates a query's evidence file in format version 4. It omits the proof of completeness if only an older member
-     * is available, and that member would disclose other records for the proof.
+     * Creates a query's evidence file in format version 4. A member of an older release may disclose records outside
+     * the result in order to prove completeness. Where it would, and no upgraded member is available, the file omits
+     * that proof.
      */
     private byte[] answerWithBreaks(AccessGuard guard, AnswerRequest request, boolean admin) throws IOException {
         Recording recording = request.question().recording(node.store());
@@ -269,7 +270,7 @@ public final class EvidenceFiles {
         return new EvidenceRights(caller.mayRead(selection.table()), caller.mayAudit(), caller.id());
     }
 
-    /** Writes a shard's part from a replica that has applied every acknowledged write. */
+    /** Writes a shard's part of an evidence file, from a replica that has applied every acknowledged write. */
     private interface Writing {
         byte[] part(Node ledger, List<AnchoredCheckpoint> anchored) throws IOException;
     }

@@ -22,8 +22,8 @@ public record KeyPrecondition(Set<String> ids, int threshold) {
         if (active.stream().map(LedgerKey::node).distinct().count() == active.size()) {
             return active;
         }
-        // A member has two active keys during a rotation. The prepared key is not in use while the old one still signs,
-        // so prefer the keys that signed the newest checkpoint.
+        // During a rotation, a member has two active keys: the old key, which still signs, and the prepared key, which
+        // does not sign yet. So prefer the keys that signed the newest checkpoint.
         Checkpoint newest = db.newestCheckpoint();
         List<LedgerKey> signed = active.stream()
                 .filter(key -> newest != null

@@ -114,8 +114,8 @@ final class LedgerProver implements MemberProofCalls {
     }
 
     /**
-     * Returns the proof of a key's newest entry, as a state proof plus the <i>tail</i> of the table's entries since its
-     * root.
+     * Returns the proof of a key's newest entry, as a state proof plus the <i>tail</i>: the entries written to the
+     * table since the table root that the proof uses.
      *
      * @param beforeReading runs after the wait for a table root, and before memory is allocated for the page; it may
      *     run twice
@@ -140,8 +140,9 @@ final class LedgerProver implements MemberProofCalls {
         } catch (CannotSignException | CheckpointPendingException e) {
             LOG.debug("the members have not signed a tail of table '{}'", request.table(), e);
         }
-        // Fall back to a proof without a tail. A member that cannot count the tail's entries, or has skipped this root,
-        // may still confirm the next root.
+        // Too few members have signed the entries after the table root (the tail). Fall back to a plain proof against
+        // the next root, which a member may confirm even if it cannot count the tail's entries, or has skipped this
+        // root.
         return new TailedProof(state(request, beforeReading), null);
     }
 
@@ -164,8 +165,8 @@ final class LedgerProver implements MemberProofCalls {
     }
 
     /**
-     * Waits until the acknowledged writes to a table are entries in this replica's ledger, including those of committed
-     * cross-shard transactions. The initial catch-up with the leader happens only if {@link #catchesUp} is set.
+     * Waits until this replica's ledger has the entries of all acknowledged writes to a table, including those of
+     * committed cross-shard transactions. If {@link #catchesUp} is false, this does not first catch up with the leader.
      */
     void awaitEntries(TableName table) throws IOException {
         BlockDb db = catchesUp ? current() : node.database();

@@ -37,7 +37,7 @@ public final class PageReceipts {
 
     /**
      * Returns the receipt of an entry that the scan has listed, reusing the page's checkpoint if that covers the entry.
-     * Otherwise this is {@link ProofService#receipt(LedgerTarget, TableName, byte[], long, boolean)}.
+     * Otherwise calls {@link ProofService#receipt(LedgerTarget, TableName, byte[], long, boolean)}.
      */
     public @Nullable Receipt of(LedgerTarget target, byte[] key, long sequence) throws IOException {
         Shared shared = byShard.get(target.shard());

@@ -52,8 +52,8 @@ public final class ProofService {
     public static final int ALL_SIGNATURES = Integer.MAX_VALUE;
 
     /**
-     * The timeout for a proof request to another member. It is long because the replica may first have to verify blocks
-     * by reading them back before it signs them.
+     * The timeout for a proof request to another member. It is long because that member may have to reread blocks from
+     * disk (read-back verification) before it can sign them.
      */
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(40);
 
@@ -103,8 +103,9 @@ public final class ProofService {
     }
 
     /**
-     * Returns the caller with permissions that are recent enough to authorise a preceding read of the target's ledger.
-     * Shard 0 stores the permissions itself. For any other shard, this waits for shard 0 to catch up.
+     * Returns the caller, for authorising a read of the target's ledger that has already happened. The caller's
+     * permissions are at least as recent as that read. They are stored in shard 0, so after a read of any other shard,
+     * this waits for the local replica of shard 0 to catch up.
      */
     public static Caller reader(LedgerTarget target) throws IOException {
         AccessGuard guard = target.guard();
@@ -119,8 +120,8 @@ public final class ProofService {
      */
     public @Nullable Receipt receipt(LedgerTarget target, TableName table, byte[] key, long sequence, boolean cosigned)
             throws IOException {
-        // Only an erasure's value says which table it concerns, so its permission check must follow the read. To a
-        // non-auditor, a missing erasure must then look the same as a forbidden one.
+        // Only the value of an erasure entry names the table that it concerns, so the permission check must follow the
+        // read. A non-auditor must then get the same error for a missing erasure as for a forbidden one.
         boolean erasure = table.equals(ReceiptRights.ERASURES);
         if (!erasure) {
             requireReceipt(target.guard().now(), table, key, null);
@@ -159,8 +160,8 @@ public final class ProofService {
 
     /**
      * Returns one page of a state proof like {@link #state(LedgerTarget, StateRequest, Runnable)}, optionally with the
-     * <i>tail</i> of the table's entries since its latest root. The tail needs no further permission check, because
-     * permissions apply to whole tables.
+     * <i>tail</i>: the entries written to the table since its latest root. The tail needs no further permission check,
+     * because permissions apply to whole tables.
      *
      * @param known the tail that the caller has last verified; null if the caller does not accept tails
      */
@@ -190,7 +191,8 @@ public final class ProofService {
 
     /**
      * Fetches a state proof from another member that stores the shard. A member of an older release does not serve
-     * proofs with a tail, so after a failed attempt, only plain proofs are requested from that shard for a while.
+     * {@link MemberProofCalls#stateWithTail}. So once that call has failed for a shard, only plain proofs are requested
+     * from the shard for a while.
      */
     private TailedProof remoteState(int shard, StateRequest request, TailedProof.@Nullable Known known)
             throws IOException {
@@ -222,8 +224,8 @@ public final class ProofService {
     }
 
     /**
-     * Runs a proof call on this member's replica without catching up first or, if there is none, on a member that
-     * stores the ledger.
+     * Runs a proof call on this member's replica of the ledger, without catching up first. If this member has no
+     * replica, runs the call on a member that has one.
      */
     <R> R of(LedgerTarget target, ShardService.Call<MemberProofCalls, R> call) throws IOException {
         return isHere(target)
@@ -252,8 +254,8 @@ public final class ProofService {
     }
 
     /**
-     * Returns whether the caller may see a table's values in a proof, which an auditor without read permission may not.
-     * Throws if the caller may neither read nor audit, and so must not even learn that an entry exists.
+     * Returns whether the caller may see a table's values in a proof. That is false for an auditor without read
+     * permission. Throws if the caller may neither read nor audit, and so must not even learn that an entry exists.
      */
     private static boolean seesValue(Caller caller, TableName table) {
         boolean reads = caller.mayRead(table);
@@ -296,8 +298,8 @@ public final class ProofService {
     private MomentProof moment(
             int shard, long height, ReadPoint at, boolean inCut, ReceiptRights rights, boolean cosigned)
             throws IOException {
-        // With explicit heights there is no requested time, so pass 0: any time makes the prover include the fixed
-        // block's timestamp.
+        // A read at explicit heights has no requested time. Pass 0 anyway, because the prover includes the block's
+        // header, and so its timestamp, only if it is given a time.
         Long micros = at.cut() != null ? Long.valueOf(0) : at.micros();
         boolean fixed = inCut || at.cut() != null;
         MomentProof.Ledger seen = ask(shard, prover -> prover.moment(height, micros, fixed, rights, cosigned));
@@ -367,7 +369,7 @@ public final class ProofService {
                 : provers.service().call(shard, call);
     }
 
-    /** For each ledger, a checkpoint that covers every write that it has acknowledged. */
+    /** Returns, for each ledger, a checkpoint that covers every write that the ledger has acknowledged. */
     public List<MemberProofCalls.Signed> checkpoints(boolean cosigned) throws IOException {
         ShardService.Call<Integer, MemberProofCalls.Signed> sign =
                 shard -> ask(shard, prover -> prover.checkpoint(cosigned));

@@ -113,8 +113,8 @@ public final class WriteProofs {
     }
 
     /**
-     * Returns a proof's first part, extended by the entry that precedes its writes, to show where they begin. Returns
-     * null if the proof already shows that, or if the caller may not see that entry.
+     * Returns the home shard's part of a proof, extended by the entry just before the proved writes. That entry shows
+     * where the writes begin. Returns null if the proof already shows that, or if the caller may not see the entry.
      */
     public Bundle.@Nullable Part start(LedgerTarget home, WriteProof proof) throws IOException {
         if (proof.showsStart()) {
@@ -142,9 +142,9 @@ public final class WriteProofs {
     }
 
     /**
-     * Resolves a committed transaction in all its participant shards, and returns its shards, the home first. The list
-     * is empty if the id is malformed or no shard records a commit. An undecided transaction is never aborted. An
-     * unsharded database returns shard 0 for any well-formed id.
+     * Resolves a committed transaction in all its participant shards, and returns the transaction's shards, starting
+     * with the one that has the commit record. The list is empty if the id is malformed or no shard records a commit.
+     * An undecided transaction is never aborted. An unsharded database returns shard 0 for any well-formed id.
      */
     private List<Integer> completed(String id) throws IOException {
         if (!TRANSACTION.matcher(id).matches()) {

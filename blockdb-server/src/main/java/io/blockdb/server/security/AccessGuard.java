@@ -63,9 +63,9 @@ public final class AccessGuard {
     }
 
     /**
-     * Returns a reminder to repeat an admin's placement or release of a legal hold in the predecessor databases; see
-     * {@link Predecessors#reminders}. The lookup is the server's own read, so it is neither permission-checked nor
-     * logged.
+     * Returns a reminder for an admin who has placed or released a legal hold to do the same in the predecessor
+     * databases; see {@link Predecessors#reminders}. The server looks up the predecessors on its own behalf, so the
+     * lookup is neither permission-checked nor logged.
      */
     public List<String> reminders(String what) {
         ReadPoint local = ReadPoint.NOW.consistency(Consistency.EVENTUAL, 0);
@@ -91,8 +91,8 @@ public final class AccessGuard {
     }
 
     /**
-     * Returns the caller with the permissions in this member's current state. These are at least as recent as anything
-     * previously read from the ledger that stores the principals.
+     * Returns the caller with its permissions as of this member's current state. The permissions are therefore at least
+     * as recent as any earlier read of the ledger that stores the principals.
      *
      * @throws UnauthorizedException if the caller's credentials were revoked, or the authentication settings no longer
      *     allow them
@@ -135,8 +135,8 @@ public final class AccessGuard {
 
     /**
      * Waits until this member meets a consistency level, and then completes with the caller's current permissions. Use
-     * this before work that another member or another ledger performs, and before changes that cannot carry conditions
-     * on the permissions.
+     * this where the ledger cannot check the permissions atomically with the operation: before work in another member
+     * or ledger, and before changes that cannot carry conditions.
      */
     public CompletableFuture<Caller> confirm(Consistency consistency, long maxLagMillis) {
         return caller().principal() == null
@@ -159,9 +159,9 @@ public final class AccessGuard {
     }
 
     /**
-     * Completes with permissions that are recent enough to authorise a preceding read, or a following write, in any
-     * ledger. A single ledger orders revocations with the data, so no wait is needed. With shards, this member's
-     * replica of shard 0, which stores the principals, must first catch up.
+     * Completes with the caller, whose permissions are recent enough to authorise a preceding read, or a following
+     * write, in any ledger. An unsharded database needs no wait, because its one ledger has both the data and the
+     * revocations. With shards, this waits for the local replica of shard 0, which stores the principals, to catch up.
      */
     public CompletableFuture<Caller> current(Consistency consistency, long maxLagMillis) {
         return node.shards() == null ? Task.now(this::now) : confirm(consistency, maxLagMillis);

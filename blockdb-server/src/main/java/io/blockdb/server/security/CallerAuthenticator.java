@@ -314,9 +314,9 @@ public final class CallerAuthenticator {
     }
 
     /**
-     * Authenticates the caller of a long-running request again, and returns it with its current permissions; null if
-     * the request would now be rejected. This does not count as a login attempt. A password in the request is not
-     * hashed again: the check is only that the principal's password is unchanged.
+     * Authenticates the caller of a long-running request again, and returns the caller with its current permissions;
+     * null if the request would now be rejected. This does not count as a login attempt. A password in the request is
+     * not hashed again: the check is only that the principal's password is unchanged.
      *
      * @throws IOException if the principals cannot be read
      */
@@ -382,8 +382,8 @@ public final class CallerAuthenticator {
         if (principal == null) {
             Instant now = clock.instant();
             checkNotLocked(rules().sources(), ClientAddressGroups.of(request.source()), now);
-            // A well-formed token is probably expired rather than guessed, so it counts as no failure. Otherwise a
-            // program that still uses one could lock out a user who logs in again from the same address.
+            // A well-formed token is probably expired rather than guessed, so it does not count as a failure. Otherwise
+            // a program that keeps sending an expired token could lock out a user at the same address.
             if (!LoginSessions.isToken(credentialText) && TokenText.parse(credentialText) == null) {
                 rules().sources().failed(ClientAddressGroups.of(request.source()), now);
             }
@@ -507,7 +507,7 @@ public final class CallerAuthenticator {
     }
 
     /**
-     * After a successful login, clears the failures of this name from this address, and subtracts them from the
+     * Clears the failures of a login name at a client address after a successful login, and subtracts them from the
      * address's count. Failures of other names remain, so that attackers gain nothing by logging in to their own
      * accounts. The name's count over all addresses also remains, because someone else may be guessing.
      */

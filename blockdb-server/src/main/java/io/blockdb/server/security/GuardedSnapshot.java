@@ -188,7 +188,7 @@ record GuardedSnapshot(StoreSnapshot moment, Caller caller, AccessGuard guard) i
 
     /**
      * Returns one page of a diff. An auditor without read permission for the table gets keys, authors and times, which
-     * the blocks show anyway, but no values, and cannot filter or aggregate by them.
+     * the blocks show anyway. Such an auditor gets no values, and cannot filter or aggregate by values.
      */
     @Override
     public DiffResult diff(@Nullable ReadPoint from, DiffQuery query, Predicate<String> nameVisible)
@@ -207,8 +207,8 @@ record GuardedSnapshot(StoreSnapshot moment, Caller caller, AccessGuard guard) i
 
     /**
      * Returns one page of the activity log. A reader gets the entries of the tables that it may read. An auditor also
-     * gets all other entries, without their values. Erasure reasons and administrative changes are values of system
-     * tables, such as {@code _erasures}, and so require permission to read those.
+     * gets all other entries, without their values. Erasure reasons and administrative changes are stored in system
+     * tables, such as {@code _erasures}, so seeing them requires permission to read those tables.
      */
     @Override
     public ActivityResult activity(ActivityRequest request, Predicate<String> nameVisible) throws IOException {

@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A read is authorised after its snapshot is opened. A write carries conditions that the entries granting the
  * caller's permissions are unchanged, so the ledger rejects a write that is ordered after a revocation. The caller is
- * recorded as the author of every write. It may also name an end user, which grants no permissions.
+ * recorded as the author of every write. The caller may also name an end user, but gains no permissions by that.
  *
  * <p>Threading: thread-safe.
  */
@@ -158,9 +158,9 @@ public final class GuardedStore implements HostedStore {
     }
 
     /**
-     * Handles a batch that was already stored, for a caller without read permission. It succeeds only as a retry of the
-     * caller's own request id. Otherwise it fails as a duplicate key, because success would confirm a guess of the
-     * stored value.
+     * Decides the result of a batch whose values were already stored, for a caller without read permission. The write
+     * succeeds only if it is a retry with the caller's own request id. Otherwise it fails as a duplicate key, because
+     * success would confirm a guess of the stored value.
      */
     private WriteResult requireOwnRetry(WriteBatch batch, WriteResult existing) throws IOException {
         if (!store.knowsRequest(batch)) {
@@ -271,9 +271,9 @@ public final class GuardedStore implements HostedStore {
     }
 
     /**
-     * Begins a transaction like {@link #begin}, but returns the type that can outlive this request. A caller without
-     * any write permission gets a read-only transaction, because a read-write one may leave an outcome entry in the
-     * ledger.
+     * Begins a transaction like {@link #begin}, but returns a {@link GuardedTx}, which later requests can continue. A
+     * caller without any write permission gets a read-only transaction, because a read-write transaction may add an
+     * outcome entry to the ledger.
      */
     public CompletableFuture<GuardedTx> beginGuarded(Tx.Options options) {
         // Before downgrading to read-only, catch up with the cluster: the caller may just have been granted write
@@ -308,7 +308,7 @@ public final class GuardedStore implements HostedStore {
             guard.done("set the rule" + where);
         }
         if (!creation.differences().isEmpty()) {
-            // Also log the difference, because many programs ignore the response.
+            // Also log that the existing table differs from the request, because many programs ignore the response.
             LOG.warn(
                     "table '{}' exists, so creating it has not changed {}; use 'table alter' for that",
                     table,
@@ -467,7 +467,10 @@ public final class GuardedStore implements HostedStore {
         return store.breakWarnings(table, from, to, shown.and(each -> caller.mayAudit() || caller.mayRead(each)));
     }
 
-    /** Returns the finder of the warnings to send with the response to a historical read of this store. */
+    /**
+     * Returns a {@link ReadNotes.Finder}, which computes the warnings to send with the response to a historical read of
+     * this store.
+     */
     public ReadNotes.Finder notes() {
         return ReadNotes.Finder.forServer(this, store);
     }

@@ -32,8 +32,8 @@ public final class GuardedTx implements Tx {
     private final boolean readOnly;
 
     /**
-     * Whether reads may go to other shards, where each sees the newest state. Those ledgers do not store the
-     * principals, so permissions must be confirmed with shard 0 after each read.
+     * Whether the database is sharded. A read then sees the newest state of a shard that may not store the principals,
+     * so the permissions must be confirmed with shard 0 after each read.
      */
     private final boolean sharded;
 
@@ -119,8 +119,8 @@ public final class GuardedTx implements Tx {
     }
 
     /**
-     * Buffers a put. If a write-once key exists, a writer without read permission gets the same error for any value,
-     * and so cannot test guesses.
+     * Buffers a put. If a write-once key exists, a writer without read permission gets the same error whether or not
+     * the values are equal, and so cannot test guesses of the stored value.
      */
     @Override
     public void put(TableName table, byte[] key, byte[] value, long expiresAt) throws IOException {

@@ -59,8 +59,8 @@ final class Lockout {
     }
 
     /**
-     * Creates a counter whose failures decay over time, for a name shared by many people, whose mistakes must not
-     * accumulate forever.
+     * Creates a counter whose failures decay over time. Use it for names that many people share, such as client
+     * addresses, where honest mistakes must not accumulate forever.
      *
      * @param threshold the number of failures that causes a lockout
      * @param first the length of the first lockout

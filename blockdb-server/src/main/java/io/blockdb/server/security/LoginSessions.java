@@ -13,11 +13,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sessions of callers who have logged in with a password. They are kept only in memory, keyed by the SHA-256 of the
- * session token. A restart therefore ends all sessions, and the table contains nothing that could be used to log in.
+ * The sessions of callers who have logged in with a password. They are kept only in memory, so a restart ends them all.
+ * They are keyed by the SHA-256 of the session token, so the table contains nothing that could be used to log in.
  *
- * <p>The number of sessions is bounded, both for each principal and in total. When a bound is reached, the oldest
- * session under it is evicted.
+ * <p>The number of sessions is bounded, both for each principal and in total. At a bound, the principal's oldest
+ * session, or the oldest of all, is evicted.
  *
  * <p>Threading: thread-safe.
  */

@@ -87,8 +87,8 @@ public final class ReadLog {
     }
 
     /**
-     * Probes after a failure whether the audit file is writable again, by logging a line, and clears the failure if so.
-     * Otherwise the logger throws, and the background task is retried.
+     * Tests whether the audit file is writable again after a failure, by logging a line. If it is, clears the failure.
+     * If not, the logger throws, and this background task is retried.
      */
     private StepResult resume() {
         LOG.info("resumed after refusing reads");

@@ -13,8 +13,8 @@ final class SignOnNames {
     private static final Pattern INVISIBLE = Pattern.compile("\\p{Cf}");
 
     /**
-     * Matches the annotations that histories add to an author's name: ", through" before the program that acted for an
-     * end user, and a principal's id.
+     * Matches text that a history adds when it displays an author, and that a name must therefore not contain: ",
+     * through" (before the program that acted for an end user), or a principal's id.
      */
     private static final Pattern AUTHOR_ANNOTATION = Pattern.compile(",\\s*through\\s|\\b[0-9a-f]{16}\\b");
 

@@ -39,7 +39,8 @@ final class SingleSignOn {
     private static final Duration REFRESH = Duration.ofMinutes(5);
 
     /**
-     * The minimum interval between successful fetches, which rate-limits those triggered by tokens with an unknown key.
+     * The minimum interval between successful fetches of the provider's keys. Each token with an unknown key requests a
+     * fetch, so the fetches need a rate limit.
      */
     private static final Duration FETCH_PAUSE = Duration.ofSeconds(10);
 
@@ -61,7 +62,8 @@ final class SingleSignOn {
     private Instant nextFetch = Instant.MIN;
 
     /**
-     * The provider's keys, with the cache of tokens that they have verified. A change of the keys discards the cache.
+     * The provider's keys, with a cache of the tokens that were verified against them. A change of the keys discards
+     * the cache.
      *
      * @param accepted the verified tokens, by their SHA-256
      */
@@ -71,8 +73,8 @@ final class SingleSignOn {
      * The cached result of verifying a token.
      *
      * @param principal the id of the token's principal
-     * @param outdated whether the token predates a user's removal, so that its groups may be those from before this
-     *     person was removed
+     * @param outdated whether the token may belong to an earlier, removed principal of the same person, in which case
+     *     its groups must not be trusted; see {@link Principals#predatesRemoval}
      */
     private record Cached(String principal, Instant expiresAt, boolean outdated) {
         Accepted accept(Principal current, List<Principal> groups) {

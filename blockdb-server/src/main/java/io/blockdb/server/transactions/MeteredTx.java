@@ -46,7 +46,8 @@ public final class MeteredTx {
     private static final int VALUE_COPIES = 3;
 
     /**
-     * The number of bytes that one request may read without reserving memory. The number of threads bounds the total.
+     * The number of bytes that one request may read without reserving memory. The total of such unreserved memory is
+     * bounded, because the number of threads is.
      */
     private static final int FREE_BYTES = 64 << 10;
 
@@ -119,7 +120,7 @@ public final class MeteredTx {
 
     /**
      * Checks a write against the batch limits, and reserves its memory. An earlier value of the same key no longer
-     * counts towards the batch, but stays reserved, because savepoints keep it in memory.
+     * counts towards the limits. That value's memory stays reserved, however, because savepoints retain it.
      */
     private void countWrite(TableName table, byte[] key, int valueLength) throws IOException {
         requireWritable(table);

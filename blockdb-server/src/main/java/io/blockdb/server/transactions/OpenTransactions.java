@@ -220,7 +220,8 @@ public final class OpenTransactions implements AutoCloseable {
 
     /**
      * Returns a transaction that is open on this server, after checking that the caller owns it or is an admin. Returns
-     * null if it is not open, and first aborts it if the database has been reopened.
+     * null if it is not open. A transaction that began before the database was reopened is aborted here, and also
+     * yields null.
      */
     private @Nullable OpenTransaction open(AccessGuard guard, String id) throws IOException {
         BlockDb unused = node.database(); // Throws if no database is open.
@@ -244,8 +245,9 @@ public final class OpenTransactions implements AutoCloseable {
     }
 
     /**
-     * Completes with a transaction's outcome, or empty while it is open on this server. If the outcome is uncertain,
-     * this settles it by recording an abort, unless the transaction has committed.
+     * Completes with a transaction's outcome, or empty while the transaction is open on this server. If a commit may
+     * still be in flight, and the caller may write, this settles the outcome by recording an abort, unless the commit
+     * got there first.
      */
     public CompletableFuture<Optional<TransactionEnd>> state(AccessGuard guard, String id) {
         return Task.later(threads, () -> open(guard, id) == null ? Optional.of(end(guard, id)) : Optional.empty());
@@ -272,8 +274,9 @@ public final class OpenTransactions implements AutoCloseable {
         String reason = unknownOnStandalone
                 ? "its id is unknown to this server: the server was restarted, or the id is wrong"
                 : remembered == null ? "the server that had it was restarted or does not answer" : remembered.reason;
-        // Only look up the outcome if no commit can be in flight. A caller without write permission has none, and must
-        // not add abort entries to the ledger.
+        // Just look up the outcome, without recording an abort, where no commit can be in flight: on a standalone
+        // server that does not know the id, or for a caller without write permission. Such a caller must not add
+        // entries to the ledger anyway.
         if (unknownOnStandalone
                 || !Task.await(guard.confirm(Consistency.LINEARIZABLE, 0)).mayWriteAny()) {
             HostedStore.EndedTransaction known = store.outcome(id);

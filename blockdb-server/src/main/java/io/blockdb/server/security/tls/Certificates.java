@@ -80,8 +80,9 @@ public final class Certificates {
             List<CertificateExpiry> expiries) {}
 
     /**
-     * A certificate chain and the trusted authorities, with the PEM files that they came from. A private key can change
-     * only together with its certificate, so comparing these detects every renewal.
+     * A certificate chain and the trusted authorities, with the PEM files that they came from. Comparing the
+     * certificates is enough to detect every renewal, because a private key can change only together with its
+     * certificate.
      */
     private record PublicFiles(List<X509Certificate> chain, List<X509Certificate> authorities, List<PemFile> sources) {
         static PublicFiles read(ServerConfig config, Setting<Optional<Path>> own, Setting<Optional<Path>> trusted)
@@ -130,8 +131,8 @@ public final class Certificates {
     }
 
     /**
-     * Reloads the files, and returns the new certificates if they have changed. Contents are compared, because swapping
-     * symbolic links need not change a modification time or a size.
+     * Reloads the files, and returns the new certificates if they have changed. The files' contents are compared,
+     * because a renewal that swaps symbolic links need not change a modification time or a size.
      *
      * @return null if no certificate has changed
      * @throws TlsException if the new files are incomplete, do not match each other, or are not currently valid

@@ -52,8 +52,8 @@ public record AnchorBucket(Bucket bucket) {
         try {
             bucket.delete(name);
         } catch (Bucket.RefusedException expected) {
-            // Without permission to list versions, the delete is rejected before it tests the lock. Listing then
-            // throws.
+            // Without permission to list versions, the delete is rejected before the lock is tested. The following call
+            // throws in that case.
             bucket.versions(name, version -> {});
             if (bucket.get(name, content.length) != null) {
                 return deletesUnlocked(name + "-unlocked", content);
@@ -108,8 +108,9 @@ public record AnchorBucket(Bucket bucket) {
     }
 
     /**
-     * Visits every version of a ledger's objects, except those whose names denote fewer than {@code size} blocks. Old
-     * versions matter because a lock protects only a version, which a later write or delete can hide.
+     * Visits every version of a ledger's checkpoint objects, except those whose names denote fewer than {@code size}
+     * blocks. Old versions matter because a lock protects only one version of an object, and a later write or delete
+     * can hide that version.
      */
     public void versions(LedgerId ledger, long size, Bucket.Visitor visitor) throws IOException {
         bucket.versions(ledger + "/", size == 0 ? "" : ledger + "/" + AnchorFiles.name(size), visitor);

@@ -21,8 +21,9 @@ public final class EndorsedNotes {
     private EndorsedNotes() {}
 
     /**
-     * Selects the checkpoint for a receipt of the block at {@code height}, and adds the requested endorsements to it.
-     * It prefers the most cosignatures if those are requested, and then the newest checkpoint.
+     * Selects the checkpoint for a receipt of the block at {@code height}, and adds the requested endorsements
+     * (cosignatures or a timestamp) to it. If cosignatures are requested, the checkpoint with the most cosignatures is
+     * preferred. Otherwise, and in a tie, the newest checkpoint is selected.
      *
      * @param newest the candidates, from {@link AnchorFiles#newest}
      * @return null if no candidate covers the block and has the requested endorsements

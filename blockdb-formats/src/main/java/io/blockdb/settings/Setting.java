@@ -36,7 +36,7 @@ public final class Setting<T> {
         this.help = help;
     }
 
-    /** Builds the declaration of a setting. {@link #help} completes it. */
+    /** Builds the declaration of a setting. {@link #help(String...)} completes the declaration. */
     public static final class Builder<T> {
         private final SettingTable table;
         private final String name;

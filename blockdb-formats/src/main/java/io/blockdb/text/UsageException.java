@@ -2,7 +2,10 @@ package io.blockdb.text;
 
 import io.blockdb.service.ErrorCode;
 
-/** Signals invalid arguments or input for a command. It is thrown before anything is written. */
+/**
+ * Signals invalid arguments or input for a command. It is thrown before the invalid input causes any write, although an
+ * import may already have written earlier lines.
+ */
 public final class UsageException extends RuntimeException implements ErrorCode.Source {
     private static final long serialVersionUID = 1L;
 

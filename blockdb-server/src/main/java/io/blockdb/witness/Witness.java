@@ -40,8 +40,8 @@ public final class Witness implements Closeable {
     private final Environment.Clock clock;
 
     /**
-     * The last cosigned checkpoint of each log, keyed by the {@link SignedNote#hashOf} its origin. The map is replaced
-     * as a whole, once the new one is durable. It retains logs that are no longer configured.
+     * The last cosigned checkpoint of each log, keyed by the hash of the log's origin ({@link SignedNote#hashOf}). The
+     * map is replaced as a whole, once its new content is durable. It retains logs that are no longer configured.
      */
     private volatile Map<String, SignedNote> newest;
 

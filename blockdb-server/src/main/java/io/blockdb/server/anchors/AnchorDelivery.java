@@ -34,7 +34,10 @@ final class AnchorDelivery {
     private volatile AnchorFailure failure = AnchorFailure.NONE;
     private volatile boolean checked;
 
-    /** The height of the oldest block that is not yet anchored, as of the last status query, or -1 before the first. */
+    /**
+     * The height of the oldest block that is not yet anchored, as of the last status query that found such a block, or
+     * -1 if none has.
+     */
     private long unanchoredHeight = -1;
 
     /** When a status query first found {@link #unanchoredHeight} unanchored, in microseconds since the Unix epoch. */
@@ -82,7 +85,10 @@ final class AnchorDelivery {
         return accepted == null ? 0 : accepted.size();
     }
 
-    /** Sends the ledger's offered checkpoint and records the acceptance, unless the anchor already has it. */
+    /**
+     * Sends the checkpoint that the ledger currently offers, and records the anchor's acceptance. Sends nothing if the
+     * anchor has already accepted that many blocks.
+     */
     private StepResult attempt() throws IOException {
         Checkpoint checkpoint = ledger.offered();
         if (checkpoint == null) {
@@ -124,10 +130,10 @@ final class AnchorDelivery {
     }
 
     /**
-     * Returns the failure to report for this anchor. Its own alarm takes precedence, then the ledger's failure, and
-     * then its own other failure.
+     * Returns the failure to report for this anchor. The anchor's own alarm takes precedence, then the ledger's
+     * failure, and then any other failure of the anchor.
      *
-     * @param ofLedger the failure that prevents taking a checkpoint for any anchor, or {@link AnchorFailure#NONE}
+     * @param ofLedger the failure that prevents the ledger from taking checkpoints, or {@link AnchorFailure#NONE}
      */
     AnchorFailure failure(AnchorFailure ofLedger) {
         AnchorFailure own = failure;
@@ -140,8 +146,9 @@ final class AnchorDelivery {
     }
 
     /**
-     * Returns the age of the block at {@code height}, or 0 if it does not exist. A block with a future timestamp ages
-     * from its first status query, so that the alert still fires.
+     * Returns the age of the block at {@code height}, or 0 if the block does not exist. If the block's timestamp is in
+     * the future, the age counts from the first status query that found the block unanchored, so that an alert on the
+     * age still fires.
      */
     private synchronized long ageSeconds(long height) {
         long written = ledger.timeOf(height);

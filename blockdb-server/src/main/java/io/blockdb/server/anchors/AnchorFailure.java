@@ -12,8 +12,9 @@ record AnchorFailure(String problem, boolean alarm) {
     static final AnchorFailure NONE = new AnchorFailure("", false);
 
     /**
-     * The advice that accompanies an alarm. A recorded restore does not clear the alarm, because an attacker could
-     * record one too. Only the operator and the auditor may resolve it.
+     * The advice that accompanies the alarm about an anchor's conflicting history. A recorded restore does not clear
+     * the alarm, because an attacker could record a restore too. Only the operator and the auditor may resolve the
+     * alarm.
      */
     static final String ALARM_ADVICE = "Run 'audit', and give its output to your auditor. If a restore or an older copy"
             + " of the data directory is the cause, repeat the erasures, holds and revoked rights of the lost blocks."

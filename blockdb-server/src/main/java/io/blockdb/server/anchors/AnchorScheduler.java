@@ -36,7 +36,7 @@ import java.util.stream.IntStream;
  * <p>Threading: thread-safe.
  */
 public final class AnchorScheduler implements AutoCloseable {
-    /** The maximum number of timestamps in one response, to a client or to another member. */
+    /** The maximum number of RFC 3161 timestamps in one response, to a client or to another member. */
     public static final int STAMPS_OF_PAGE = 20;
 
     private final List<Anchor> anchors;
@@ -190,9 +190,9 @@ public final class AnchorScheduler implements AutoCloseable {
     }
 
     /**
-     * Stops anchoring, and interrupts requests in progress. With a continuous backup, it first releases the checkpoints
-     * that the final upload covers, and waits briefly for their delivery. Other blocks are anchored after the next
-     * start.
+     * Stops anchoring, and interrupts requests in progress. With a continuous backup, it first sends the held-back
+     * checkpoints that the backup's final upload covers, and waits briefly for the anchors to accept them. Other blocks
+     * are anchored after the next start.
      */
     @Override
     public void close() {

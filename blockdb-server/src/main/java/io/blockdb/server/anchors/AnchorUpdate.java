@@ -36,8 +36,8 @@ record AnchorUpdate(
     static final String TOPIC = "\0\0\0\7ANCHORS";
 
     /**
-     * A member's request for a shard's {@link AnchorUpdate}, with the timestamps of checkpoints of more than
-     * {@code after} blocks.
+     * A member's request for a shard's {@link AnchorUpdate}. The update's RFC 3161 timestamps are limited to
+     * checkpoints that cover more than {@code after} blocks.
      */
     record UpdateRequest(int shard, long after) {
         byte[] encode() {

@@ -38,8 +38,8 @@ final class AnchoredLedger {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
     /**
-     * The longest pause before retrying to take a checkpoint. It is short, so that earlier failures do not delay a new
-     * leader.
+     * The longest pause before a failed attempt to take a checkpoint is retried. The pause is short, so that earlier
+     * failures do not delay a new leader.
      */
     private static final Duration RETRY_PAUSE_MAX = Duration.ofSeconds(10);
 
@@ -69,8 +69,8 @@ final class AnchoredLedger {
     private volatile boolean closed;
 
     /**
-     * The block count of the last checkpoint taken since this server became leader, or 0 if there is none. Like the
-     * time at which it was taken, it is confined to the polling thread.
+     * The block count of the last checkpoint taken since this server became leader, or 0 if there is none. This field
+     * and the next are confined to the polling thread.
      */
     private long takenBlocks;
 
@@ -142,8 +142,8 @@ final class AnchoredLedger {
     }
 
     /**
-     * Withdraws the offered checkpoint, and drops the held ones. It wakes the deliveries, so that a failing one goes to
-     * standby without waiting for its backoff to end.
+     * Stops offering a checkpoint to the anchors, and drops the checkpoints that wait for the backup. It wakes the
+     * delivery tasks, so that a failing task goes to standby without waiting for its backoff to end.
      */
     private synchronized void withdraw() {
         takenBlocks = 0;
@@ -181,7 +181,10 @@ final class AnchoredLedger {
         release();
     }
 
-    /** Offers the anchors the newest held checkpoint that no longer has to wait for the backup, if there is one. */
+    /**
+     * Offers the anchors the newest of the held-back checkpoints that no longer have to wait for the backup, if there
+     * are any.
+     */
     synchronized void release() {
         Checkpoint next = heldCheckpoints.release(System.nanoTime());
         if (next != null) {
@@ -191,8 +194,8 @@ final class AnchoredLedger {
     }
 
     /**
-     * Has the first {@code blocks} blocks anchored without waiting for the backup, and waits briefly for the anchors. A
-     * follower forwards the request to the leader, and stores the acceptances that it returns.
+     * Requests that the first {@code blocks} blocks be anchored without waiting for the backup, and waits briefly for
+     * the anchors. A follower forwards the request to the leader, and stores the acceptances that the leader returns.
      */
     void hurry(long blocks) throws IOException {
         ClusterRole role = replica.clusterRole();
@@ -207,8 +210,8 @@ final class AnchoredLedger {
     }
 
     /**
-     * Performs {@link #hurry} on the leader. It ignores a count beyond the end of the ledger, which would disable
-     * waiting for the backup until the ledger had grown that far.
+     * Performs {@link #hurry} on the leader. It ignores a block count beyond the end of the ledger. Such a count would
+     * disable waiting for the backup until the ledger had grown that far.
      */
     void hurryHere(long blocks) throws IOException {
         if (blocks <= blocks()) {
@@ -254,8 +257,8 @@ final class AnchoredLedger {
     }
 
     /**
-     * Fetches and stores the timestamps of a shard of which this member has no replica, because any member may write
-     * the backup of all shards.
+     * Fetches and stores the shard's RFC 3161 timestamps while this member has no replica of the shard. The member
+     * still needs them, because any member may write the backup of all shards.
      */
     private void collectStamps() throws IOException {
         NodeShards shards = node.shards();
@@ -281,8 +284,8 @@ final class AnchoredLedger {
     }
 
     /**
-     * Returns whether the acceptance is already stored, or its anchor has accepted a checkpoint of more than
-     * {@code size} blocks.
+     * Returns whether the acceptance is already stored, or is outdated because the same anchor has accepted a
+     * checkpoint of more than {@code size} blocks.
      */
     private boolean isStored(AnchorAcceptance acceptance, long size) {
         return newest.stream()
@@ -291,7 +294,10 @@ final class AnchoredLedger {
                         : own.acceptances().contains(acceptance));
     }
 
-    /** Builds the update for a member that already has the timestamps of checkpoints of up to {@code after} blocks. */
+    /**
+     * Builds the update for another member, which already has the RFC 3161 timestamps of all checkpoints that cover at
+     * most {@code after} blocks.
+     */
     AnchorUpdate updateAfter(long after) throws IOException {
         List<AnchoredCheckpoint> known = newest;
         long stamped = known.stream()
@@ -336,8 +342,8 @@ final class AnchoredLedger {
     }
 
     /**
-     * Returns the checkpoint that all anchors should receive. Returns null unless this server publishes the ledger and
-     * has released a checkpoint.
+     * Returns the checkpoint that all anchors should receive. Returns null if this server does not publish the ledger,
+     * or has no checkpoint yet that is ready to be sent.
      */
     @Nullable
     Checkpoint offered() {

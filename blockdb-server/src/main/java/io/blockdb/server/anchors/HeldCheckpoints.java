@@ -43,14 +43,17 @@ final class HeldCheckpoints {
         held.add(new Held(checkpoint, nowNanos));
     }
 
-    /** Stops holding checkpoints back until one that covers {@code blocks} blocks has been released. */
+    /**
+     * Requests that the first {@code blocks} blocks be anchored without waiting for the backup. Checkpoints are then
+     * released at once, up to and including the first that covers those blocks.
+     */
     void want(long blocks) {
         requestedBlocks = Math.max(requestedBlocks, blocks);
     }
 
     /**
-     * Removes the checkpoints that are backed up, requested through {@link #want} or overdue. Returns the newest of
-     * them, or null if there is none.
+     * Removes the checkpoints that no longer have to wait: those whose blocks are backed up, those requested through
+     * {@link #want}, and those held for {@link #WAIT_MAX}. Returns the newest of them, or null if there is none.
      */
     @Nullable
     Checkpoint release(long nowNanos) {

@@ -55,9 +55,9 @@ final class LeaderPoller {
     }
 
     /**
-     * Asks the leader to anchor {@code blocks} blocks without waiting for the backup, and returns its update. Returns
-     * null after a failure or timeout. A leader of an older release does not serve the request, but it holds no
-     * checkpoint back either.
+     * Asks the leader to anchor {@code blocks} blocks without waiting for the backup, and returns the leader's update.
+     * Returns null after a failure or timeout. A leader of an older release does not serve this request, which is
+     * harmless because that leader never waits for the backup.
      */
     @Nullable
     AnchorUpdate hurry(String currentLeader, long blocks, Duration timeout) throws IOException {

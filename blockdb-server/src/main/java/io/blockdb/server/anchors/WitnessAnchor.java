@@ -23,8 +23,8 @@ final class WitnessAnchor implements Anchor {
     private static final Logger LOG = LoggerFactory.getLogger(WitnessAnchor.class);
 
     /**
-     * The most requests per checkpoint. The first may only reveal the witness's tree size, and another leader may
-     * change that size once more.
+     * The maximum number of requests for one checkpoint. The first request may only reveal the witness's tree size, and
+     * another leader may change that size once more.
      */
     private static final int ATTEMPTS = 3;
 
@@ -66,8 +66,8 @@ final class WitnessAnchor implements Anchor {
     }
 
     /**
-     * Resubmits the checkpoint if it was already accepted, because a witness reports a conflict only in response to a
-     * submission. A new checkpoint needs no check, because it is sent next anyway.
+     * Resubmits the checkpoint if the witness has already accepted it, because a witness reports a conflict only in
+     * response to a submission. A new checkpoint needs no check, because it is sent next anyway.
      */
     @Override
     public void check(AnchorSubmission submission) throws IOException {
@@ -113,8 +113,9 @@ final class WitnessAnchor implements Anchor {
     }
 
     /**
-     * Parses the witness's tree size from a 409 response. If it equals the size that was sent, the histories conflict:
-     * version 1.0 of the protocol also responds with 409 to a different root of the same size.
+     * Parses the witness's tree size from a 409 response. If that size equals the old size in the request, the
+     * histories conflict, because version 1.0 of the protocol also responds with 409 to a different root of the same
+     * size.
      */
     private long otherSize(long sent, String body) throws IOException {
         if (!body.matches("[0-9]{1,18}\n?")) {

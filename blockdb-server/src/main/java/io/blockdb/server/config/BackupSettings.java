@@ -71,8 +71,8 @@ public final class BackupSettings {
     }
 
     /**
-     * Validates {@code backup.url}. Returns an error message to follow the setting's name, or null if it is valid or
-     * unset.
+     * Validates {@code backup.url}. Returns null if the URL is valid or unset, and otherwise an error message that is
+     * printed after the setting's name.
      */
     static @Nullable String problem(SettingValues values) {
         String url = values.get(URL).orElse("");

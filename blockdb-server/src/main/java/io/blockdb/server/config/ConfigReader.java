@@ -88,7 +88,7 @@ public final class ConfigReader {
 
     /**
      * Adds a hint if a configured path is missing from the working directory, but exists beside the configuration file.
-     * Users may expect relative paths to start there.
+     * Users may expect relative paths to be resolved against that file's directory.
      */
     private static void noteOtherWorkingDirectory(Path settings, GivenValues values, List<String> notes) {
         Stream.of(
@@ -182,8 +182,9 @@ public final class ConfigReader {
     }
 
     /**
-     * Rejects outbound settings, which run a command or send credentials or data, in a configuration file that was
-     * found implicitly. Such a file may have come with someone else's data directory.
+     * Rejects outbound settings in a configuration file that the user did not name, and that was only found in the
+     * working directory. Such a file may have come with someone else's data directory. An outbound setting makes the
+     * server run a command, or send credentials or data.
      */
     private static void rejectOutboundSettings(GivenValues values, ConfigErrors errors) {
         for (Setting<?> setting : Settings.ALL) {

@@ -9,8 +9,8 @@ import java.nio.charset.CoderResult;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Decodes a text file in the encodings that editors write: UTF-8 with or without a byte-order mark, or UTF-16 with one.
- * Notepad and PowerShell on Windows produce both encodings.
+ * Decodes a text file in the encodings that editors write: UTF-8 with or without a byte-order mark, or UTF-16 with a
+ * byte-order mark. Notepad and PowerShell on Windows produce both encodings.
  */
 public final class ConfigTextDecoder {
     private static final String BYTE_ORDER_MARK = "\uFEFF";
@@ -50,7 +50,7 @@ public final class ConfigTextDecoder {
         return 1 + before.chars().filter(c -> c == '\n').count();
     }
 
-    /** A {@link CharacterCodingException} with a message, for which that class has no constructor. */
+    /** A {@link CharacterCodingException} with a message. The JDK's class has no constructor that takes a message. */
     private static final class BadTextException extends CharacterCodingException {
         private static final long serialVersionUID = 1;
 

@@ -24,8 +24,8 @@ final class GivenValues implements SettingValues {
     }
 
     /**
-     * Converts and stores a value from the configuration file. If it is invalid, adds an error that quotes
-     * {@code found} instead.
+     * Converts and stores a value from the configuration file. If the value is invalid, adds an error instead, which
+     * shows the value as the text {@code found}.
      */
     <T> void putToml(Setting<T> setting, Object value, String found, SettingOrigin origin, ConfigErrors errors) {
         put(setting, () -> setting.type().fromFile(value), found, origin, errors);

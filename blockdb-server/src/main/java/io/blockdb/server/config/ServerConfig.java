@@ -175,10 +175,10 @@ public final class ServerConfig implements SettingValues {
     }
 
     /**
-     * Returns a copy with the node ID and shard layout of the cluster member that owns the data directory. It replaces
-     * {@code cluster.peers}, so this configuration must name no other nodes.
+     * Returns a copy with the node ID and shard layout of the cluster member that owns the data directory. The copy's
+     * {@code cluster.peers} is replaced, so this configuration must name no other nodes.
      *
-     * @param own the address at which the other members expect this one, or null if it is unknown
+     * @param own the address at which the other members expect this member, or null if it is unknown
      */
     public ServerConfig asMember(String nodeId, @Nullable Peer own, int shards, int replicationFactor) {
         int raftPort = get(ClusterSettings.RAFT_PORT);

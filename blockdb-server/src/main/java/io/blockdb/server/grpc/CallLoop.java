@@ -14,15 +14,15 @@ import java.util.concurrent.RejectedExecutionException;
  */
 final class CallLoop implements FollowUpExecutor {
     /**
-     * The number of loop tasks after which a pending {@link #writer} gets its own thread, instead of waiting for the
-     * loop to become idle.
+     * The number of loop tasks after which queued {@link #writer} tasks get a thread of their own, instead of waiting
+     * for the loop to become idle.
      */
     private static final int TASKS_BEFORE_WRITER = 256;
 
     /**
      * A second serial executor, which submits writes to the engine. Submitting blocks under backpressure, and must not
-     * stall the loop. Its thread runs the group commit only if no further write is queued, because that write could
-     * block until the commit has happened.
+     * stall the loop. This executor's thread goes on to run the group commit only if no further write is queued. A
+     * queued write could block until that commit has happened, which would deadlock.
      */
     final SerialExecutor writer = new SerialExecutor(this::startWriter, 0);
 

@@ -6,9 +6,9 @@ import io.blockdb.service.StoreException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Charges the memory of one gRPC call to the server's {@link MemoryBudget}. The first 16 KiB are not charged, because
- * the limit on concurrent calls already bounds them. Small calls therefore succeed even while large ones exhaust the
- * budget.
+ * Charges the memory of one gRPC call to the server's {@link MemoryBudget}. The first 16 KiB of each call are not
+ * charged, because the limit on concurrent calls already bounds their total. Small calls therefore succeed even while
+ * large ones exhaust the budget.
  *
  * <p>Threading: thread-safe.
  */

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * @param timeout the time limit for finding one page of results
  */
 record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests) {
-    /** The bytes reserved for the values of a result page, while part of the page is still unsent. */
+    /** The memory that is reserved for the values of a result page, in bytes, until all of the page's hits are sent. */
     private static final int KEPT_BYTES = 1 << 20;
 
     static Gap gap(Hits.Gap gap) {
@@ -127,8 +127,8 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
         }
 
         /**
-         * Sends the next response message, after fetching a new page if the last one is used up. The future completes
-         * with true if another message follows.
+         * Sends the next response message, after fetching a new page if the previous page has been sent completely. The
+         * future completes with true if another message follows.
          */
         CompletableFuture<Boolean> next(StoreSnapshot snapshot) throws IOException {
             FindResponse.Builder response =

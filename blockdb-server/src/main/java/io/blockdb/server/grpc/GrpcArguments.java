@@ -54,8 +54,8 @@ record GrpcArguments(ServerConfig config) {
     }
 
     /**
-     * Returns the store from which the call reads {@code table}. Each shard has its own system tables, and for those
-     * this is the store of shard 0.
+     * Returns the store from which the call reads {@code table}. For a system table, which each shard has its own copy
+     * of, the result is the store of shard 0.
      */
     static GuardedStore store(GrpcCall call, TableName table) {
         return table.isSystem() ? call.guard().ledger(0) : call.guard().store();
@@ -206,7 +206,7 @@ record GrpcArguments(ServerConfig config) {
     /**
      * Converts a request's {@code on_behalf_of} field, which names the end user, to an {@link Author}.
      *
-     * @param present whether the request has that field. If it has, an empty user is an error
+     * @param present whether the request has that field. If so, an empty user name is an error
      */
     static Author onBehalfOf(boolean present, OnBehalfOf named) {
         String reference = named.getReference();

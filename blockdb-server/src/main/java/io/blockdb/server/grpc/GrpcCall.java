@@ -28,9 +28,10 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One gRPC call: the API through which a handler receives requests and sends responses, and the call's timeouts and
- * clean-up. The stream's state is confined to the connection's {@link CallLoop}. Methods that touch it submit a task to
- * that loop, and their futures complete there. No thread blocks on the client.
+ * One gRPC call. A handler receives requests and sends responses through this class, which also enforces the call's
+ * timeouts and releases its resources. The state of the HTTP/2 stream is confined to the connection's {@link CallLoop}.
+ * Methods that touch that state submit a task to the loop, and their futures complete there. No thread blocks on the
+ * client.
  *
  * <p>Threading: thread-safe, unless a method says otherwise.
  */
@@ -78,14 +79,17 @@ final class GrpcCall implements Stream.Listener {
     private volatile String leader = "";
 
     /**
-     * Releases the call's current slot in a concurrency limit: that for requests, for change streams, or for all
-     * remaining calls.
+     * Releases the permit that the call currently holds. Each call counts against one concurrency limit at a time: the
+     * limit for requests, for change streams, or for all other calls.
      */
     private volatile Runnable releaseSlot;
 
     private volatile byte @Nullable [] reply;
 
-    /** The read audit log lines of a quick unary read. They are buffered here until {@link #finish} writes them. */
+    /**
+     * The read audit log lines of a unary read that runs on the event loop. They are buffered here until
+     * {@link #finish} writes them.
+     */
     private final StringBuilder readLogLines = new StringBuilder(0);
 
     // ---- Confined to the connection's event loop.
@@ -178,7 +182,8 @@ final class GrpcCall implements Stream.Listener {
     }
 
     /**
-     * Records the ID of the ledger that the call wrote to. If another member leads that ledger, the trailers name it.
+     * Records which ledger the call wrote to. If another member is that ledger's leader, the response trailers name
+     * that member.
      */
     void wroteTo(String ledger) {
         leader = server.node.otherLeader(ledger);
@@ -228,7 +233,10 @@ final class GrpcCall implements Stream.Listener {
         return aborted;
     }
 
-    /** Runs a task on {@link #workers}. The future fails instead if {@link #checkCaller} throws at that point. */
+    /**
+     * Runs a task on {@link #workers}, after calling {@link #checkCaller} there. If that check throws, the task does
+     * not run and the future fails.
+     */
     <T> CompletableFuture<T> work(Task<CompletableFuture<T>> task) {
         return Task.startIn(workers(), () -> {
             checkCaller();
@@ -503,10 +511,10 @@ final class GrpcCall implements Stream.Listener {
     }
 
     /**
-     * Returns how many idle timeouts a write may stall before the client is given up. A gRPC library buffers megabytes,
-     * and reopens the flow-control window only when its application has read much of them. Until then, a slow reader
-     * looks like a stopped one. The result is 1 if the call holds budget memory while other reservations are being
-     * rejected.
+     * Returns how many idle timeouts a response write may stall before the call is abandoned. A client's gRPC library
+     * buffers megabytes, and reopens the flow-control window only when the application has read much of that buffer.
+     * Until then, a slow reader looks like a stopped reader. The result is 1 if the call holds part of the memory
+     * budget while the budget is rejecting reservations.
      */
     private long timeoutsToRead() {
         boolean blocksOthers = memory.isCounted() && server.memory.refusals() != rejectionsSeen;

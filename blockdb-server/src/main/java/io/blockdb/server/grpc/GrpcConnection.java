@@ -10,8 +10,8 @@ import java.util.concurrent.Executor;
  */
 final class GrpcConnection {
     /**
-     * The event loop that runs the short tasks of this connection's calls, one at a time and in order. They must not
-     * block.
+     * The event loop that runs the short tasks of this connection's calls, one at a time and in order. The tasks must
+     * not block.
      */
     final CallLoop lane;
 
@@ -41,8 +41,8 @@ final class GrpcConnection {
     }
 
     /**
-     * Queues a socket write. It starts after the tasks that are already in the event loop, together with their writes.
-     * Must be called on the event loop.
+     * Queues a socket write. The write starts after the event loop's currently queued tasks have run, so that it is
+     * batched with any writes that those tasks queue. Must be called on the event loop.
      */
     void write(Runnable write) {
         writes.add(write);
@@ -56,8 +56,8 @@ final class GrpcConnection {
     }
 
     /**
-     * Starts all queued writes. Each write's completion callback also calls this method, because Jetty then gathers the
-     * other writes into one system call. May be called from any thread.
+     * Starts all queued writes. Each write's completion callback also calls this method, because Jetty gathers the
+     * writes that start within such a callback into one system call. May be called from any thread.
      */
     void flush() {
         for (Runnable write; (write = writes.poll()) != null; ) {

@@ -65,8 +65,8 @@ final class GrpcMessageReader {
     }
 
     /**
-     * Consumes the data that has arrived, as long as a message is requested. Asks Jetty for a callback if more is
-     * needed.
+     * Consumes the data that has arrived, as long as the handler is waiting for a message. Asks Jetty for a callback if
+     * the message is still incomplete.
      */
     void read() {
         try {
@@ -155,8 +155,8 @@ final class GrpcMessageReader {
     }
 
     /**
-     * Returns how long the reader has waited for the next message, or for the body of the current one. Returns 0 if no
-     * message is requested.
+     * Returns how long the reader has waited for the next message, or for the body of the current message. Returns 0 if
+     * the handler is not waiting for a message.
      */
     long waitingNanos(long now) {
         return pending == null ? 0 : now - waitingSince;
@@ -166,7 +166,7 @@ final class GrpcMessageReader {
         return body != null;
     }
 
-    /** Stops reading, and fails the pending and all later requests for a message. */
+    /** Stops reading. The pending future of {@link #next}, and those of all later calls, fail. */
     void fail(Throwable cause) {
         failure = failure == null ? cause : failure;
         body = null;

@@ -99,8 +99,8 @@ final class GrpcResponseWriter {
     }
 
     /**
-     * Starts writing the queued messages and the status. Does nothing if a write is in progress, whose completion
-     * flushes again.
+     * Starts writing the queued messages and the status. Does nothing while a write is in progress, because that write
+     * calls this method again when it completes.
      */
     void flush() {
         if (writing || ended || statusSent || (queued.isEmpty() && status == null)) {

@@ -51,8 +51,8 @@ public final class GrpcServer implements Http2Protocol {
     private static final long TIMEOUT_CHECK_MILLIS = 100;
 
     /**
-     * The limit for calls that count neither as requests nor as change streams: health checks, and calls whose final
-     * status is not yet sent, such as rejected ones.
+     * The maximum number of concurrent calls that count neither as requests nor as change streams. These are health
+     * checks, and calls that only wait for their final status to be sent, such as rejected calls.
      */
     private static final int OTHER_CALLS_MAX = 2_000;
 
@@ -221,8 +221,8 @@ public final class GrpcServer implements Http2Protocol {
     }
 
     /**
-     * Counts a call that holds no request or change stream permit. Run the returned action once the call gets a permit,
-     * or ends.
+     * Counts a call against {@link #OTHER_CALLS_MAX}, because it holds no request or change stream permit. Run the
+     * returned action once the call gets a permit, or ends.
      */
     Runnable countOther() {
         otherCalls.incrementAndGet();
@@ -234,8 +234,8 @@ public final class GrpcServer implements Http2Protocol {
     }
 
     /**
-     * Schedules the next timeout check, unless one is pending. One timer serves all calls, and runs only while there
-     * are any.
+     * Schedules the next timeout check, unless one is pending. A single timer serves all calls, and runs only while at
+     * least one call is open.
      */
     private void scheduleTimeoutCheck() {
         if (!timeoutCheckScheduled.get() && !timeoutCheckScheduled.getAndSet(true)) {

@@ -32,8 +32,8 @@ record GrpcStatus(Code code, int http, io.blockdb.v1.@Nullable Error error) {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcStatus.class);
 
     /**
-     * The most operations that an error lists. Like keys and messages, the list is limited because clients accept only
-     * 8 KiB of trailers.
+     * The maximum number of rejected operations that an error lists. The error's key and message are limited too,
+     * because clients accept only 8 KiB of trailers.
      */
     private static final int OPERATIONS_MAX = 100;
 

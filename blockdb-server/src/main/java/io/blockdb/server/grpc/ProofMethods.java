@@ -143,8 +143,8 @@ record ProofMethods(GrpcArguments asked, ProofService proofs, RequestLimits requ
     }
 
     /**
-     * Serialises a proof to JSON, in chunks. A large result is charged to the call's memory, because it outlives the
-     * permit under which it was built.
+     * Serialises a proof to JSON, in chunks. A large result is charged to the call's memory, because the concurrency
+     * permit that bounds the memory for building proofs is released before the result is sent.
      */
     private static ByteString serialize(GrpcCall call, ByteProducer proof) throws IOException {
         ByteString.Output json = ByteString.newOutput();

@@ -31,15 +31,18 @@ final class SerialExecutor implements FollowUpExecutor {
 
     private @Nullable FollowUp followUp;
 
-    /** How many more tasks may run before the pending {@link #followUp} is abandoned for its fallback. */
+    /**
+     * How many more queued tasks may run before the pending follow-up task is dropped, and its {@code otherwise} task
+     * runs instead.
+     */
     private int tasksLeft;
 
     /**
      * Creates an idle executor.
      *
      * @param threads provides the thread, and must never reject a task
-     * @param tasksBeforeFollowUp the most queued tasks that may delay a follow-up. If there are more, its fallback runs
-     *     instead
+     * @param tasksBeforeFollowUp the most queued tasks that may delay a follow-up task. If there are more, the
+     *     follow-up's {@code otherwise} task runs instead
      */
     SerialExecutor(Executor threads, int tasksBeforeFollowUp) {
         this.threads = threads;

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serves one {@code StreamWrite} call. Its batches are pipelined, so that they share fsyncs (group commit), and the
  * responses are sent in request order. Reading pauses while too many batches or bytes are unacknowledged. A batch that
- * shares a key with an unfinished batch waits for all earlier ones, because it could otherwise overtake a write that is
- * waiting for a lock or another shard.
+ * shares a key with an unfinished batch waits for all earlier batches. It could otherwise overtake an earlier write
+ * that is waiting for a lock or for another shard.
  *
  * <p>Threading: confined to the connection's event loop.
  */
@@ -136,8 +136,8 @@ final class WriteStream {
     }
 
     /**
-     * Sends a batch's response. The batch counts against the limits until the response has been written to the
-     * connection.
+     * Sends a batch's response. The batch counts as unacknowledged, and so can pause reading, until the response has
+     * been written to the connection.
      */
     private void respond(StreamWriteResponse response, List<Integer> keys, long memory) {
         keys.forEach(pendingKeyChecksums::remove);

@@ -22,12 +22,15 @@ record AtomicCommands(List<RedisCall> calls, Map<RedisKey, Long> watched, int @N
     static final int KEYS_MAX = 10_000;
 
     /**
-     * The most commands of a transaction that still run inline. More would delay the other clients of the same selector
-     * thread.
+     * The maximum number of commands in a transaction that runs directly on the selector thread. A longer transaction
+     * runs on a pool thread, so that it does not delay the selector's other clients.
      */
     private static final int QUICK_CALLS = 16;
 
-    /** The most words of a command, and the most watched keys, that still allow running inline. */
+    /**
+     * The maximum number of words (name and arguments) in a command that runs directly on the selector thread. The same
+     * limit applies to a transaction's watched keys.
+     */
     static final int QUICK_WORDS = 1_000;
 
     /** Wraps a single command outside a transaction. */

@@ -42,7 +42,9 @@ final class ConnectionExecutor implements Executor {
         }
     }
 
-    /** Runs a task in the calling thread. If a task is already running, the new one is queued behind it instead. */
+    /**
+     * Runs a task in the calling thread. If another task is already running, the new task is queued behind it instead.
+     */
     void executeHere(Runnable task) {
         tasks.add(task);
         if (pendingTasks.getAndIncrement() == 0) {

@@ -19,8 +19,8 @@ final class Glob {
     private static final int STEPS_REPORTED = 4_096;
 
     /**
-     * The element value of the first character class. Values from 0 to 255 are literal bytes, and
-     * {@code FIRST_CLASS + n} is class {@code n} of {@link #classes}.
+     * The number that represents the first character class in a compiled pattern. Numbers from 0 to 255 are literal
+     * bytes, and {@code FIRST_CLASS + n} is class {@code n} of {@link #classes}.
      */
     private static final int FIRST_CLASS = 256;
 

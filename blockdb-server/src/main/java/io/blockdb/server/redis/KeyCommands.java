@@ -28,8 +28,9 @@ final class KeyCommands {
     private static final int DEFAULT_SCAN_COUNT = 10;
 
     /**
-     * The low bits of a {@code SCAN} cursor, which hold the sequence number of the last visited key's entry. The bits
-     * above hold its shard. Cursors stay below 2^53, so JavaScript clients can store them as numbers.
+     * The number of low bits in a {@code SCAN} cursor that hold the sequence number of the last visited key's entry.
+     * The bits above hold that key's shard number. Cursors stay below 2^53, so JavaScript clients can store them as
+     * numbers.
      */
     private static final int SEQUENCE_BITS = 47;
 
@@ -119,8 +120,8 @@ final class KeyCommands {
     }
 
     /**
-     * Returns the table that a {@code COPY} request writes to: that of its {@code DB} option, or {@code selected} if it
-     * has no valid one.
+     * Returns the table that a {@code COPY} request writes to: the table of its {@code DB} option, or {@code selected}
+     * if that option is missing or invalid.
      */
     static TableName target(RedisRequest copy, TableName selected) {
         TableName target = selected;

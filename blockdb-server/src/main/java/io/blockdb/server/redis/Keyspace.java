@@ -58,7 +58,9 @@ final class Keyspace {
     record CommandContext(
             long received, long now, int valueMax, Deadline deadline, MemoryBudget.Account memory, HostedStore store) {}
 
-    /** Creates a view that reads from the snapshot or the transaction. If both are null, it can only buffer puts. */
+    /**
+     * Creates a view that reads from the snapshot or the transaction. If both are null, the view can only buffer puts.
+     */
     Keyspace(CommandContext context, @Nullable StoreSnapshot snapshot, @Nullable Tx transaction) {
         this.context = context;
         this.snapshot = snapshot;
@@ -115,8 +117,8 @@ final class Keyspace {
     }
 
     /**
-     * Returns the version that {@code WATCH} records for a key. For an existing key, it is the sequence number of the
-     * last write or erasure. For an absent key it is negative: the bitwise complement of the lowest sequence number
+     * Returns the version that {@code WATCH} records for a key. An existing key's version is the sequence number of its
+     * last write or erasure. An absent key's version is negative: the bitwise complement of the lowest sequence number
      * that a later entry can have.
      */
     long version(byte[] key) throws IOException {

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class MultiState {
     /**
-     * Commands that are not allowed in a transaction, because they would change the caller of the other commands, or
-     * replace the node that is served.
+     * Commands that are not allowed in a transaction, because they would change the principal that runs the other
+     * commands, or replace the whole database by joining a cluster.
      */
     private static final Set<String> FORBIDDEN = Set.of("auth", "hello", "clusterjoin");
 
@@ -108,8 +108,8 @@ final class MultiState {
     }
 
     /**
-     * Takes the end user from a {@code BLOCKDB.ACTOR} command. It is validated while being queued, so that an invalid
-     * one aborts the transaction instead of letting it write without an end user.
+     * Takes the end user from a {@code BLOCKDB.ACTOR} command. The command is validated when it is queued, so that an
+     * invalid end user aborts the transaction. Otherwise the transaction would commit without an end user.
      */
     private void setEndUser(RedisRequest request) {
         if (request.size() > 3) {

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class PipelinedReads {
     /**
-     * The size above which buffered lines are written, and above which a request's lines are not buffered at all. It is
-     * small because the lines are not charged to the memory budget.
+     * The size in bytes above which the buffered audit lines are written at once. The lines of a request above this
+     * size are not buffered at all. The limit is small because the lines are not charged to the memory budget.
      */
     private static final int BYTES_MAX = 4 << 10;
 
@@ -72,8 +72,8 @@ final class PipelinedReads {
     }
 
     /**
-     * Writes the buffered lines at the end of the selector's round, together with those of other clients. The future
-     * completes when the replies may be sent.
+     * Writes the buffered lines once the selector has served all ready clients, so that those clients share the write.
+     * The future completes when the replies may be sent.
      */
     CompletableFuture<?> settle() {
         if (lines.isEmpty()) {

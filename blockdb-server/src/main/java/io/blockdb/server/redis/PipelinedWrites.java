@@ -17,16 +17,16 @@ import org.jspecify.annotations.Nullable;
  * Groups one client's pipelined blind writes, such as a plain {@code SET}, into as few batches as possible. A batch
  * writes each key at most once, so that every value appears in the history.
  *
- * <p>Several batches can be in flight, and they reach the ledger in order. However, no batch is submitted after one
- * that the ledger may reject, until that one has completed. The commands of a rejected batch can therefore be rerun one
- * by one without being reordered. A committed write is never repeated.
+ * <p>Several batches can be in flight, and they reach the ledger in order. However, if the ledger may reject a batch,
+ * no later batch is submitted until that batch has completed. The commands of a rejected batch can therefore be rerun
+ * one by one without being reordered. A committed write is never repeated.
  *
  * <p>Threading: used by one thread at a time.
  */
 final class PipelinedWrites {
     /**
-     * A batch accepts no further command once it has this many keys, or {@link #BYTES_MAX} bytes. The command that
-     * crosses either limit still leaves it within the ledger's limits.
+     * A batch accepts no further command once it has this many keys, or {@link #BYTES_MAX} bytes. Both limits are low
+     * enough that the batch still fits the ledger's limits after the command that crosses them.
      */
     private static final int KEYS_MAX = 1_000;
 
@@ -42,7 +42,7 @@ final class PipelinedWrites {
     private final ConnectionExecutor executor;
     private final List<Group> groups = new ArrayList<>(1);
 
-    /** The offset in the reply buffer at which the first group's replies begin. */
+    /** The offset in the reply buffer at which the replies for the first pending batch begin. */
     private int firstReplyOffset;
 
     /** The commands that are committed as one batch. */
@@ -141,8 +141,9 @@ final class PipelinedWrites {
     }
 
     /**
-     * Submits the group's batch once, and returns its outcome. With shards, it is not merged with other clients'
-     * writes, because the merged batch would need two-phase commit, which costs more than merging saves.
+     * Submits the group's batch unless it is already submitted, and returns the outcome. With shards, the batch is not
+     * merged with other clients' writes: a merged batch would need two-phase commit, which costs more than merging
+     * saves.
      */
     private CompletableFuture<?> submit(Group group) {
         if (group.ended == null) {

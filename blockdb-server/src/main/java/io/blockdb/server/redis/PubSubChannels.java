@@ -74,8 +74,8 @@ final class PubSubChannels {
     }
 
     /**
-     * Returns whether matching the channel against all patterns takes at most {@link #QUICK_STEPS} steps in the worst
-     * case, so that a publish can run inline.
+     * Returns whether a publish is cheap enough to run on the selector thread: matching the channel against all
+     * patterns takes at most {@link #QUICK_STEPS} steps in the worst case.
      */
     boolean isQuick(byte[] channel) {
         return patterns.get() <= QUICK_STEPS / ((channel.length + 2L) * (channel.length + 2L));

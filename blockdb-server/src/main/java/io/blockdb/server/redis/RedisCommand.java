@@ -35,16 +35,16 @@ record RedisCommand(
         SCAN,
         /** Writes keys. */
         WRITE,
-        /** Acts on the connection or the server, and is fast enough to run inline. */
+        /** Acts on the connection or the server, and is fast enough to run without a pool thread. */
         CONTROL,
         /** Has a {@link Control} handler that may block or take long, and so runs on a pool thread. */
         SLOW
     }
 
     /**
-     * The handler of a command that reads or writes keys. It may be rerun after a conflict, so it must have no other
-     * side effects. It may throw a {@link CommandException} only before its first change, because the other commands of
-     * a transaction still commit.
+     * The handler of a command that reads or writes keys. It may be rerun after a conflict, so its only effects must be
+     * on the keyspace and the reply. It may throw a {@link CommandException} only before its first change to a key: a
+     * transaction still commits after a failed command, and would include that change.
      */
     interface Data {
         void run(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException;

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class RedisCommandRunner {
     /**
-     * How many copies of a read value are in memory at once: one in the data from the ledger or another member, and one
-     * extracted from it.
+     * How many copies of a read value are in memory at once: one within the data that was read from the ledger or
+     * another member, and one that is extracted from that data.
      */
     static final int VALUE_COPIES = 2;
 
@@ -47,8 +47,8 @@ final class RedisCommandRunner {
     private static final int DELETED_BYTES_MAX = 3 << 20;
 
     /**
-     * The rejections after which a write is retried. They include a value that expired before its commit, because the
-     * next attempt deletes the key instead.
+     * The reasons for a rejected commit after which the write is retried. They include a value that expired before its
+     * commit, because the next attempt deletes the key instead.
      */
     private static final Set<RefusedException.Reason> RETRIED = EnumSet.of(
             RefusedException.Reason.CONDITION_FAILED,
@@ -179,8 +179,8 @@ final class RedisCommandRunner {
     }
 
     /**
-     * Runs {@code next} after {@code first} succeeds: in the calling thread if it is already done, otherwise on
-     * {@code threads}.
+     * Runs {@code next} after {@code first} succeeds: in the calling thread if {@code first} is already complete,
+     * otherwise on {@code threads}.
      */
     private static <T extends @Nullable Object> CompletableFuture<Boolean> then(
             CompletableFuture<T> first, Executor threads, Task<CompletableFuture<?>> next) {
@@ -189,7 +189,7 @@ final class RedisCommandRunner {
 
     /**
      * Returns the consistency for the next read. Without shards, only the first read of a pipeline has to be
-     * linearisable, so a cluster member contacts the leader once for all its commands.
+     * linearisable, so a cluster member contacts the leader only once per pipeline.
      */
     private Consistency consistency() {
         return caughtUp && !client.store().waitsForMembers() ? Consistency.EVENTUAL : Consistency.LINEARIZABLE;
@@ -308,7 +308,8 @@ final class RedisCommandRunner {
 
     /**
      * Opens a snapshot for one key that is at least as recent as the transaction's reads. Without shards, the local
-     * ledger already is. So the call blocks only with shards, where it runs on a worker thread.
+     * ledger is always that recent, so this method does not block. With shards it may block, but it then runs on a
+     * worker thread.
      */
     private StoreSnapshot present(TableName table, byte[] key) throws IOException {
         Consistency needed = client.store().waitsForMembers() ? Consistency.LINEARIZABLE : Consistency.EVENTUAL;

@@ -33,7 +33,10 @@ final class RedisConnection extends AbstractConnection.NonBlocking {
     /** The size in bytes at which buffered replies are sent, even if more commands are waiting. */
     private static final int SEND_THRESHOLD_BYTES = 64 << 10;
 
-    /** The memory of executed commands, in bytes, at which their replies are sent even if more commands are waiting. */
+    /**
+     * The total memory of the commands run since the last send, in bytes, at which the buffered replies are sent even
+     * if more commands are waiting.
+     */
     private static final int COMMAND_BYTES_MAX = 4 << 20;
 
     /**
@@ -130,7 +133,8 @@ final class RedisConnection extends AbstractConnection.NonBlocking {
     }
 
     /**
-     * Releases the memory of a closed connection. Must not be called while a command is running, which still uses it.
+     * Releases the memory of a closed connection. Must not be called while a command is running, because the command
+     * still uses that memory.
      */
     private void release() {
         reply.clear();
@@ -307,7 +311,8 @@ final class RedisConnection extends AbstractConnection.NonBlocking {
         chargeInput();
         if (idleTimeout.isZero()) {
             // Most clients send nothing until they have the reply, so staying registered with the selector saves two
-            // system calls. With an idle timeout, however, that would close the connection during a slow command.
+            // system calls. If an idle timeout is set, however, staying registered would let it close the connection
+            // during a slow command.
             listen();
         }
         CompletableFuture<?> unused =
@@ -315,8 +320,8 @@ final class RedisConnection extends AbstractConnection.NonBlocking {
     }
 
     /**
-     * Sends the buffered replies and pending pub/sub messages. Returns whether the caller should go on running
-     * commands, because the last run stopped only at a size limit.
+     * Sends the buffered replies and pending pub/sub messages. Returns true if the caller should go on running
+     * commands, which is the case if only a size limit on replies or commands had stopped it.
      */
     private boolean send() {
         boolean more = reply.size() >= SEND_THRESHOLD_BYTES || commandBytes >= COMMAND_BYTES_MAX;

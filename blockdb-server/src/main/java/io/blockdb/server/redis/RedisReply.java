@@ -79,8 +79,8 @@ final class RedisReply {
     }
 
     /**
-     * Appends the next {@code length} bytes that {@link #cut} removed. They report committed writes, so they are
-     * appended even if the memory budget is exhausted.
+     * Appends the next {@code length} bytes that {@link #cut} removed. These bytes are the replies to committed writes,
+     * so they are appended even if the memory budget is exhausted.
      */
     void restore(ChunkedBytes.Stream cut, int length) {
         Objects.checkFromIndexSize(0, length, cut.available());
@@ -91,8 +91,8 @@ final class RedisReply {
     }
 
     /**
-     * Inserts at {@code offset} the few bytes that {@code head} appends, such as the header of an array whose length
-     * was not known in advance.
+     * Inserts a few bytes at {@code offset}, such as the header of an array whose length was not known in advance.
+     * {@code head} supplies the bytes by appending them to this buffer.
      */
     void insert(int offset, Runnable head) {
         int end = size;

@@ -33,7 +33,7 @@ final class RedisSession {
     /** The commands that a client may send before it has authenticated. */
     private static final Set<String> OPEN = Set.of("auth", "hello", "quit", "reset");
 
-    /** The commands that run immediately after {@code MULTI}, instead of being queued. */
+    /** The commands that run at once inside a {@code MULTI} block, instead of being queued. */
     private static final Set<String> NOT_QUEUED = Set.of("exec", "discard", "multi", "watch", "quit", "reset");
 
     /** The commands that a RESP2 client may send while it has subscriptions. */
@@ -271,7 +271,7 @@ final class RedisSession {
             return runner.run(new RedisCall(command.withHandler(watch), call.request(), call.table()));
         }
         if (call.is("publish")) {
-            // Catch up with the leader first, so that no subscriber whose permission was already revoked gets the
+            // Catch up with the leader first, so that a subscriber whose permission has been revoked does not get the
             // message.
             CompletableFuture<?> current = client.guard().confirm(Consistency.LINEARIZABLE, 0);
             return Task.after(current, executor, () -> control(call));
@@ -362,8 +362,9 @@ final class RedisSession {
     }
 
     /**
-     * Appends pending pub/sub messages to the reply buffer. The client's permission is checked after the messages were
-     * published. If the check fails, it appends an error, ends the connection and returns false.
+     * Appends pending pub/sub messages to the reply buffer. The client's permission to receive them is checked now, and
+     * so after their publication. If the check fails, this method appends an error, ends the connection and returns
+     * false.
      */
     boolean deliver() {
         if (!subscriber.hasMessages()) {

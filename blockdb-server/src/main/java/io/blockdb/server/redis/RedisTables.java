@@ -27,8 +27,8 @@ final class RedisTables {
             .toList();
 
     /**
-     * The tables that are known to exist and be versioned, each mapped to whether it has a unique index. That can be
-     * cached, because only an empty table can get a unique index.
+     * The tables that are known to exist and be versioned, each mapped to whether it has a unique index. That flag can
+     * be cached, because only an empty table can get a unique index.
      */
     private final Map<TableName, Boolean> ready = new ConcurrentHashMap<>();
 

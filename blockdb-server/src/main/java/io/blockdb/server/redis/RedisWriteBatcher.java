@@ -19,16 +19,17 @@ import org.eclipse.jetty.io.ManagedSelector;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges the blind writes that one selector reads from its clients in one round into a single batch. Hundreds of small
+ * Merges the blind writes (puts that need no prior read) of several clients into a single batch. The batch collects the
+ * writes of one <i>round</i>, in which a selector thread reads from all of its ready connections. Hundreds of small
  * batches would cost several times the CPU time. The selector thread also sends the replies, so a write involves only
- * that thread and the one that commits.
+ * that thread and the committing thread.
  *
  * <p>A batch never mixes credentials, and never writes a key twice. Writes reach the ledger in the order of their
  * arrival.
  *
  * <p>A shared batch never waits for a transaction's lock, because that would delay all of its clients. The database
- * rejects it immediately instead, and each client's writes are resubmitted as a separate batch, which may wait. Until
- * that batch completes, the same client's later writes queue behind it.
+ * rejects the batch immediately instead, and each client's writes are resubmitted as a separate batch, which may wait.
+ * Until that separate batch completes, the same client's later writes queue behind it.
  *
  * <p>Threading: thread-safe.
  */
@@ -52,8 +53,8 @@ final class RedisWriteBatcher {
     private boolean flushDue;
 
     /**
-     * For each client whose writes are being committed separately after a lock conflict, the future of its latest such
-     * write.
+     * For each client whose writes are being committed in separate batches after a lock conflict, the future of that
+     * client's latest separate batch.
      */
     @GuardedBy("this")
     private final Map<RedisClientState, CompletableFuture<?>> separated = new HashMap<>();
@@ -155,8 +156,8 @@ final class RedisWriteBatcher {
     }
 
     /**
-     * Submits the batch that is collecting writes, if there is one. If it meets a lock, each client's writes are
-     * resubmitted separately.
+     * Submits the batch that is collecting writes, if there is one. If a transaction has locked one of the batch's
+     * keys, each client's writes are resubmitted separately.
      */
     private synchronized void flush() {
         PendingBatch pending = openBatch;
@@ -198,7 +199,8 @@ final class RedisWriteBatcher {
     }
 
     /**
-     * Completes a separately committed write. Its client shares batches again, unless it has a later separate write.
+     * Completes a write that was committed as a separate batch. The client's writes are then merged into shared batches
+     * again, unless the client has another separate batch pending.
      */
     private void rejoin(ClientWrite write, @Nullable Throwable failure) {
         synchronized (this) {

@@ -61,8 +61,8 @@ final class ServerCommands {
     }
 
     /**
-     * Returns all commands by name: this class's own, and {@code others}. They are also the list that {@code COMMAND}
-     * reports.
+     * Returns all commands by name: this class's own, and {@code others}. It also stores them as the list that
+     * {@code COMMAND} reports.
      */
     Map<String, RedisCommand> with(List<List<RedisCommand>> others) {
         List<RedisCommand> all = new ArrayList<>();

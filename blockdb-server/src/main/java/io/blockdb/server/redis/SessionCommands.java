@@ -148,9 +148,9 @@ final class SessionCommands {
     }
 
     /**
-     * Replies to {@code BLOCKDB.ACTOR}, whose end user {@link MultiState} recorded when the command was queued. The
-     * command is rejected outside a transaction, because a pooled connection would carry the end user over to its next
-     * borrower.
+     * Replies to {@code BLOCKDB.ACTOR}. {@link MultiState} has already recorded the end user, when the command was
+     * queued. The command is rejected outside a transaction, because a pooled connection would carry the end user over
+     * to its next borrower.
      */
     private static void actor(RedisSession session, RedisRequest request, RedisReply reply) {
         if (!session.multi().hasEndUser()) {
@@ -160,8 +160,8 @@ final class SessionCommands {
     }
 
     /**
-     * Rejects {@code WATCH} inside {@code MULTI}. Otherwise {@link RedisSession} runs it as a data command, without
-     * this handler.
+     * Rejects {@code WATCH} inside {@code MULTI}. Outside {@code MULTI}, {@link RedisSession} runs {@code WATCH} as a
+     * data command, without this handler.
      */
     private static void watch(RedisSession session, RedisRequest request, RedisReply reply) {
         throw new CommandException("ERR WATCH inside MULTI is not allowed");

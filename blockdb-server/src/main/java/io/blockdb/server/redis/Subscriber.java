@@ -50,8 +50,8 @@ final class Subscriber {
     private List<Message> messages = new ArrayList<>(0);
 
     /**
-     * Whether messages are accepted. A concurrent publisher may still hold a reference to this subscriber after
-     * {@link #clear}.
+     * Whether this subscriber accepts messages. The flag is needed because a concurrent publisher may still hold a
+     * reference to the subscriber after {@link #clear}.
      */
     private volatile boolean listening;
 

@@ -57,7 +57,8 @@ final class GenerationMonitor {
 
     /**
      * How many one-second ticks a member of a long-idle cluster waits after startup before it serves. A newer
-     * generation may run at addresses that this server does not know, and contacts this server within that time.
+     * generation may run at addresses that this server does not know. If so, that generation contacts this server
+     * within this time.
      */
     static final int LISTEN_TICKS = 4;
 
@@ -85,7 +86,8 @@ final class GenerationMonitor {
     @GuardedBy("storing")
     private @Nullable MemberList storedMemberList;
 
-    // Confined to tick(): the shards whose fork has been located, and the rival whose verdict was last enforced.
+    // Confined to tick(): the shards whose fork has been located, and the other generation whose verdict was last
+    // enforced.
     private final Set<Integer> forkLocatedShards = new HashSet<>();
     private @Nullable Rival enforced;
 
@@ -144,8 +146,8 @@ final class GenerationMonitor {
     }
 
     /**
-     * Returns why a verdict against this generation forbids all replicas of this server to serve, or an empty string if
-     * they may serve.
+     * Returns why this server's replicas must not serve, if this generation has lost or is paused in a conflict with
+     * another one. Returns an empty string if they may serve.
      */
     String pauseReason() {
         Rival rival = blockingRival();
@@ -248,9 +250,9 @@ final class GenerationMonitor {
     }
 
     /**
-     * Compares this generation's ledgers with those of each undecided generation, and passes the results to the
-     * arbiter. Returns a reason to wait if a newer generation has a quorum but could not be compared, and otherwise an
-     * empty string.
+     * Compares this generation's ledgers with those of each other generation that has no verdict yet, and passes the
+     * results to the arbiter. Returns a reason to wait if a newer generation has a quorum but could not be compared,
+     * and otherwise an empty string.
      */
     private String compare(GenerationArbiter current) {
         String unsettled = "";
@@ -383,9 +385,9 @@ final class GenerationMonitor {
     }
 
     /**
-     * Writes the members' addresses to the {@link MemberList} file before this server serves. A server that was killed
-     * without that file and then recovered would never contact its former peers. A failure is ignored here, because a
-     * full disk must not prevent reads; the background task retries and reports it.
+     * Writes the members' addresses to the {@link MemberList} file before this server serves. Otherwise a server that
+     * is killed and then recovered might lack that file, and never contact its former peers. A failure is ignored here,
+     * because a full disk must not prevent reads. The background task retries the write, and reports the failure.
      */
     void recordMembers() {
         try {

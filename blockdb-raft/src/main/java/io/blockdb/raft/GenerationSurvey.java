@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Compares this server's generation with another generation of the same ledger, by reading the ledgers of both leaders
- * in each shard. A leader is used only after a quorum has confirmed its leadership, because it then has every write
- * that its side has acknowledged.
+ * in each shard. A leader is used only after a quorum has confirmed its leadership, because only then is it sure to
+ * have every write that its generation has acknowledged.
  *
  * <p>Threading: not thread-safe. The methods block on calls to other servers.
  */
@@ -158,7 +158,9 @@ final class GenerationSurvey {
             try {
                 MemberInfo replica = MemberService.infoIfHeld(channels.to(server.raftAddress()), RPC_TIMEOUT_MILLIS);
                 if (replica != null && replica.leads()) {
-                    if (generation == own.generation()) { // If this member has paused, its leader must too.
+                    // Send this member's report to its leader first. If this member has paused, the leader must pause
+                    // too.
+                    if (generation == own.generation()) {
                         Task.await(MemberService.meet(
                                 host.channels.toAnyCluster(server.raftAddress()), own, RPC_TIMEOUT_MILLIS));
                     }

@@ -131,8 +131,8 @@ final class JoiningReplica implements LifecycleRunner.Replica {
         long bytesPerSecond = host.settings.moveBytesPerSecond();
         try {
             inheritPacking(ledger, member.leader());
-            // Copying from a follower first offloads the leader. Only the leader is sure to have every block and
-            // erasure.
+            // Copy from a follower first, to offload the leader. Finish with the leader, because only the leader is
+            // sure to have every block and erasure.
             if (!member.leads() && BlockTransfer.blocks(ledger) < member.blocks()) {
                 BlockTransfer.fetch(replica.channels, member.raftAddress(), others, ledger, bytesPerSecond);
             }
@@ -184,7 +184,8 @@ final class JoiningReplica implements LifecycleRunner.Replica {
 
     @Override
     public void catchUp() throws IOException {
-        // Polling the members reveals a newer generation. A replaced generation may still have a quorum of its own.
+        // Poll the members to detect a newer generation. Catching up would not reveal it, because a replaced generation
+        // may still have a quorum of its own.
         List<MemberStatus> unused = replica.members();
         replica.clocks.vote();
         try {

@@ -47,7 +47,10 @@ import org.slf4j.LoggerFactory;
 final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     private static final Logger LOG = LoggerFactory.getLogger(LocalReplicas.class);
 
-    /** How long a retiring replica waits before it drains, so that requests that have just looked it up can begin. */
+    /**
+     * How long the removal of a replica pauses before waiting for the requests in progress, so that requests that have
+     * just looked the replica up can begin.
+     */
     private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private static final long DRAIN_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -202,8 +205,8 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     }
 
     /**
-     * Returns and pins this server's replica of a shard, or returns null if no local replica accepts requests. Retiring
-     * a pinned replica waits up to 10 seconds for {@link #release}.
+     * Returns and pins this server's replica of a shard, or returns null if no local replica accepts requests. If the
+     * shard moves away, the removal of a pinned replica waits up to 10 seconds for {@link #release}.
      */
     @Nullable
     RaftMember acquire(int shard) {
@@ -282,8 +285,8 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
             throw new NotServedException(host.config.nodeId() + " is still deleting its replica of shard " + shard);
         }
         if (host.member(shard) == null) {
-            // A server that has lost its Raft log and votes must leave the configuration before it rejoins under the
-            // same ID.
+            // A server without a replica has lost its Raft log and its record of votes. It must leave the configuration
+            // before it rejoins under the same ID.
             MemberInfo leader = host.calls.ofShard(shard).confirm(leaderAddress);
             if (leader.lists(host.files.peerId())) {
                 throw stillMember(shard);

@@ -58,8 +58,9 @@ final class MemberBreaks {
     }
 
     /**
-     * Configures a newly opened replica, and returns it. The replica records changes of authentication, based on the
-     * principals in shard 0. A loss in shard 0 also pauses background erasure in every other shard.
+     * Configures a newly opened replica, and returns it. The replica will record a gap when authentication is switched
+     * on or off, judging by the principals in shard 0. A data loss in shard 0 also pauses background erasure in every
+     * other shard.
      */
     BlockDb watching(int shard, BlockDb opened) {
         opened.shard().breaks().watch(() -> {
@@ -98,9 +99,9 @@ final class MemberBreaks {
     }
 
     /**
-     * Adopts the leader's pending recording gaps, after a joining replica has copied all of the leader's blocks.
-     * Discards the replica's own gaps for lost blocks, which the copy has restored, unless the leader has the same gap.
-     * A leader of an older release cannot report its gaps, so nothing changes then.
+     * Adopts the leader's pending recording gaps, after a joining replica has copied all of the leader's blocks. The
+     * copy has restored any blocks that this replica had lost, so its own gaps for those blocks are discarded, unless
+     * the leader has the same gap. A leader of an older release cannot report its gaps, so nothing changes then.
      */
     void beforeJoining(RaftMember replica, String leader) throws IOException {
         List<Break> ofLeader = MemberService.breaks(replica.channels.to(leader), MemberCalls.ANSWER_MILLIS);
@@ -118,7 +119,7 @@ final class MemberBreaks {
 
     /**
      * Stores a recording gap if a replica is about to form its Raft group in a recovery. No gap is needed if a majority
-     * of the former group takes part with its Raft logs, because no committed entry is lost then.
+     * of the former members take part and still have their Raft logs, because no committed entry is lost then.
      */
     void beforeForming(RaftMember replica, @Nullable FormerLog log) throws IOException {
         Breaks breaks = breaksOf(replica);
@@ -163,8 +164,8 @@ final class MemberBreaks {
     }
 
     /**
-     * Stores a recording gap because two founding servers hold forked histories, so that a cluster can form only by
-     * discarding one.
+     * Stores a recording gap for the case that two founding servers hold forked histories. A cluster can then form only
+     * by discarding one history.
      */
     void recordChoice(Engine own, LedgerFork fork) throws IOException {
         breaksOf(shardZero()).add(List.of(choice(own, fork)));
@@ -172,7 +173,7 @@ final class MemberBreaks {
 
     /**
      * Builds the recording gap for discarding one side of a fork, positioned in the ledger of shard 0. The gap depends
-     * only on the ledgers, so all members on one side build the same entry.
+     * only on the ledgers, so all members with the same history build the same entry.
      */
     private Break choice(Engine own, LedgerFork fork) throws IOException {
         LedgerPoint common = own.pointAt(Math.max(1, fork.commonBlocks()));

@@ -132,8 +132,9 @@ final class MemberRequestHandler implements MemberService.Handler {
     }
 
     /**
-     * Returns the intent to report to peers. A failed, stalled or paused replica reports none, so it never agrees to a
-     * new cluster. Older members infer the same from its problem text, which names the cause.
+     * Returns the intent to report to peers. A failed, stalled or paused replica reports no intent, so it never agrees
+     * to a new cluster. Members of older releases infer the same from the replica's status message, which then names
+     * the cause.
      */
     private MemberIntent intent() {
         boolean hindered = member.failure() != null

@@ -65,8 +65,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
     /**
-     * The maximum heap size is divided by this number to limit the memory for locks that other members' transactions
-     * hold here.
+     * Locks that other members' transactions hold on this member may use at most the maximum heap size divided by this
+     * number.
      */
     private static final int FOREIGN_LOCKS_HEAP_DIVISOR = 16;
 
@@ -352,8 +352,8 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
      */
     void close() throws IOException {
         members.values().forEach(RaftMember::stopServing);
-        // Writes are rejected by now, so a write that was waiting for another member's lock fails instead of bypassing
-        // the lock.
+        // Close the locks only now that writes are rejected. A write that was waiting for another member's lock then
+        // fails, instead of bypassing the lock.
         lockThreads.stop();
         locks.close();
         closing = true;

@@ -490,8 +490,8 @@ public final class RaftMember implements AutoCloseable {
     }
 
     /**
-     * Returns why this member is not ready, or an empty string if a rolling restart may stop the next member. Besides
-     * any {@link #problem}, the member may still need another member to introduce its signing key.
+     * Returns why this member is not ready, or an empty string if a rolling restart may stop the next member. The
+     * reason is any {@link #problem}, or that another member has yet to sign this member's new signing key.
      */
     public String notReadyReason() {
         String problem = problem();

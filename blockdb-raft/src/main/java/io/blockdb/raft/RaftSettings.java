@@ -62,8 +62,9 @@ final class RaftSettings {
         set(properties, "log.appender.buffer.byte-limit", LogSegments.ENTRY_MAX);
         set(properties, "log.write.buffer.size", String.valueOf(memory.writeBufferBytes()));
         properties.setLong(PatchedRpc.REQUEST_BYTES, memory.requestBytes());
-        // Make the log's write queue practically unbounded. Ratis would wait for capacity while it holds the log's
-        // lock, which the network threads need. Instead, a member whose disk hangs accepts no entries.
+        // Make the log's write queue practically unbounded. Otherwise Ratis would wait for capacity while holding the
+        // log's lock, which the network threads need. The queue stays small anyway, because a member whose disk hangs
+        // accepts no entries.
         set(properties, "log.queue.byte-limit", "2047MB");
         set(properties, "log.queue.element-limit", "65536");
         set(properties, "log.segment.size.max", String.valueOf(memory.segmentBytes()));
@@ -78,7 +79,8 @@ final class RaftSettings {
         set(properties, "log.purge.upto.snapshot.index", "true");
         set(properties, "log.purge.gap", "1");
         // The leader's backoff after consecutive errors from a follower. A follower that returns after a long absence
-        // first rejects an entry, which counts as another error. By default the leader would then wait for up to 7.5 s.
+        // first rejects an entry, which counts as one more error. By default the leader would then wait for up to 7.5
+        // s.
         set(properties, "log.appender.retry.policy", "1ms,10, 100ms,1000000000");
         // Limit the entries per AppendEntries request. A follower responds only after it has stored the whole request,
         // and the leader resends the entries if that takes longer than 3 s.

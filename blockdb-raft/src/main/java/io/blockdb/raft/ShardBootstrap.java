@@ -92,8 +92,8 @@ final class ShardBootstrap {
     }
 
     /**
-     * Runs the founder check on each of the shards. Called before any of them forms its group, so that a rejection
-     * leaves none formed.
+     * Runs the application's {@code FounderCheck}, which may forbid forming a Raft group, on each of the shards. Called
+     * before any of them forms its group, so that a rejection leaves no group formed.
      */
     private void check(List<Integer> shards) throws IOException {
         for (int shard : shards) {
@@ -115,8 +115,8 @@ final class ShardBootstrap {
     }
 
     /**
-     * Returns the copy of a shard that has formed or will form the shard's group. Returns null while a server must
-     * first replay its Raft log from before the recovery, and does the replay if that is this server.
+     * Returns the copy of a shard that has formed or will form the shard's Raft group. Returns null while a server has
+     * yet to replay its Raft log from before the recovery. If this server is that one, the replay is done now.
      */
     private @Nullable MemberInfo best(int shard) throws IOException {
         List<MemberInfo> copies = copies(shard);

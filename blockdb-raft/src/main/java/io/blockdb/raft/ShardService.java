@@ -67,8 +67,8 @@ public final class ShardService<T> {
     }
 
     /**
-     * Registers the RPC handler for a shard. It serves other members' calls whenever this server's replica of the shard
-     * does.
+     * Registers the RPC handler for a shard. The handler accepts other members' calls only while this server's replica
+     * of the shard accepts requests.
      */
     void serve(int shard) {
         calls.serve(type, shard, Calls.proxy(type, (proxy, method, arguments) -> {

@@ -179,8 +179,8 @@ public final class ShardedMember implements AutoCloseable {
     }
 
     /**
-     * Sets the supplier of a reason to pause background erasure in all shards, where null allows erasure. Erasure is
-     * paused until this method is called.
+     * Sets the supplier of a reason to pause background erasure in all shards. Erasure may run while the supplier
+     * returns null. Erasure is paused until this method is called.
      */
     public void pauseErasureWhile(Supplier<@Nullable String> reason) {
         local.pauseErasureWhile(reason);
@@ -274,8 +274,9 @@ public final class ShardedMember implements AutoCloseable {
      * Returns why this member is not ready, or an empty string if a rolling restart may stop the next member.
      *
      * <p>The member must have a healthy replica of each shard that lists it as a voter, even under a Raft peer ID that
-     * it has lost. Until it is first ready, it also needs each shard that the placement plans for it. Later moves do
-     * not count, or one membership change would make all members unready at once.
+     * the member has lost. Until the member is ready for the first time, it also needs each shard that the placement
+     * plans for it. Moves that are planned later do not count, or one membership change would make all members unready
+     * at once.
      */
     public String notReadyReason() throws IOException {
         ClusterTopology topology = lastTopology();

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 public final class BootstrapPlanner {
-    /** The advice that is appended to each waiting reason that outdated peer addresses could cause. */
+    /** The advice that is appended to a reason for waiting, if outdated peer addresses could be the cause. */
     public static final String IF_MOVED =
             ". If the members' addresses have changed, start this server with --join and a current address";
 
@@ -92,8 +92,8 @@ public final class BootstrapPlanner {
                 .orElse(null);
         if (member != null) {
             if (own.details().former() != null && holdDifferentLedgers(member, own)) {
-                // The advice below, like that after a rejected join, would make the operator discard the ledger being
-                // recovered.
+                // Wait with a message of its own. The advice below, or that after a rejected join, would make the
+                // operator discard the ledger being recovered.
                 return new Step.Wait(member.nodeId() + " at " + member.httpAddress()
                         + " serves another database: its ledger is " + member.ledgerId() + ", and this server recovers "
                         + own.ledgerId() + ". Correct that address in --peers");
@@ -160,8 +160,9 @@ public final class BootstrapPlanner {
 
     /**
      * Checks that every peer agrees to a new cluster. A peer without a group may have been wiped, and be joining a
-     * cluster that is unknown to the founder. Each peer must therefore report that it is waiting for the founder, or
-     * that it joins only these servers. Peers of release 0.1 report no intent, and are exempt.
+     * cluster that is unknown to the founder. Each peer must therefore report either that it is waiting for the
+     * founder, or that it would join only the founder and these peers. Peers of release 0.1 report no intent, and are
+     * exempt.
      */
     static void requireAwaited(MemberInfo founder, List<MemberInfo> peers) throws IOException {
         List<String> founders = new ArrayList<>(List.of(founder.raftAddress()));

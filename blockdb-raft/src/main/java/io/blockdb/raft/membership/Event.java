@@ -7,8 +7,8 @@ import org.apache.ratis.protocol.RaftGroupId;
 /** An input to {@link Lifecycle}: the result of an {@link Action}, or a request from another thread. */
 sealed interface Event {
     /**
-     * The current state of the marker files and the Raft group. Every round begins with this event, so a failed round
-     * is resumed in the same way as a crashed one.
+     * The current state of the marker files and the Raft group. Every round of the lifecycle begins with this event, so
+     * a round that has failed is resumed in the same way as after a crash.
      *
      * @param stored the phase that the marker files and the Raft log imply, or the current state if the replica is
      *     serving

@@ -135,8 +135,9 @@ public final class FormerCluster {
     }
 
     /**
-     * Returns the name of a Raft group in {@code logs} that has no confirmed leader without this member, or null if all
-     * have one. A member may discard its votes and logs only in the latter case. Retries for up to 10 seconds.
+     * Checks that each Raft group in {@code logs} has a confirmed leader without this member. Only then may the member
+     * discard its votes and logs. Returns the name of a group without such a leader, or null if there is none. Retries
+     * for up to 10 seconds.
      *
      * @param acceptsLeader given a log's group ID and the group ID of a confirmed leader, tests whether that leader is
      *     acceptable

@@ -140,8 +140,9 @@ record Lifecycle(String nodeId, int shard, int founders) {
 
     /**
      * Returns the advice to restart with {@code --join} if shard 0 has no leader or does not list this server, and
-     * otherwise an empty string. A server cannot distinguish peers that are down from peers that removed it and then
-     * left. In the second case no member has its address any more, so the operator must supply a current one.
+     * otherwise an empty string. The peers may merely be down, or they may have removed this server and then left
+     * themselves. This server cannot tell which. In the second case no current member knows this server, so the
+     * operator must supply a current member's address.
      */
     private String advice(Event.Observed observation) {
         boolean follows = observation.listed() && (observation.hasLeader() || observation.voters() == 1);
@@ -244,7 +245,8 @@ record Lifecycle(String nodeId, int shard, int founders) {
                         new Unmark(Marker.FORMING),
                         new Unmark(Marker.FETCHING),
                         new Mark(Marker.ENTERING),
-                        // The leader may add this server from now on, and would then not invite it again.
+                        // Clear the removal now. The leader may add this server from now on, and would then not invite
+                        // it again.
                         new Unmark(Marker.REMOVED),
                         new Action.Enter(copied.group()))
                 .then(Request.ASK_TO_BE_ADDED);
@@ -257,9 +259,10 @@ record Lifecycle(String nodeId, int shard, int founders) {
     }
 
     /**
-     * Makes a serving member check whether it was removed, after five seconds without a leader or outside the
-     * configuration. The first case covers a member that was partitioned during its removal. The second covers one that
-     * started during its removal: it has no election timer, so it never loses its leader.
+     * Makes a serving member check whether it was removed, once it has been without a leader, or outside the
+     * configuration, for five seconds. A member has no leader if it was partitioned during its removal. A member that
+     * started during its removal is outside the configuration instead: it has no election timer, so it never loses its
+     * leader.
      */
     private Transition watchLeader(Serving state, Event.Observed observation) {
         if (observation.hasLeader() && observation.listed()) {

@@ -412,7 +412,8 @@ public final class LifecycleRunner {
 
     /**
      * Returns a stop event if a running member at another address has this server's node ID, and otherwise null. The
-     * stop is permanent, because this server would otherwise replace that member during its next restart.
+     * stop is permanent, because this server would otherwise replace that member as soon as that member is down for a
+     * restart.
      */
     private @Nullable Event stopIfNodeIdInUse(MemberInfo ofLeader) {
         for (Voter member : shard == 0 ? ofLeader.details().voters() : List.<Voter>of()) {
@@ -431,8 +432,8 @@ public final class LifecycleRunner {
     }
 
     /**
-     * Returns whether this server joins as a replacement, and persists the marker for that. This is so if the leader
-     * lists this server's node ID under a lost Raft peer ID, or did so earlier.
+     * Returns whether this server joins as the replacement of a lost member, and if so persists the marker file for
+     * that. It is a replacement if the leader lists this server's node ID under a lost Raft peer ID, or did so earlier.
      */
     private boolean markIfReplacing(MemberInfo info) throws IOException {
         if (!files.replacesIn(shard, info) && info.details().voters().stream().anyMatch(this::isLostPredecessor)) {

@@ -29,8 +29,8 @@ public sealed interface MemberState {
     record Recovering(String waitingFor, MemberIntent intent) implements MemberState {}
 
     /**
-     * The replica has formed a Raft group, and waits for a majority of the founders to join. If it served earlier, it
-     * would acknowledge writes that no other server has.
+     * The replica has formed a Raft group, and waits for a majority of the founders to join. If it served before they
+     * have joined, it would acknowledge writes that no other server has.
      */
     record Forming(String waitingFor) implements MemberState {}
 

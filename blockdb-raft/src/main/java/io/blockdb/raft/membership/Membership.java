@@ -230,8 +230,8 @@ public final class Membership {
 
     /**
      * Transfers leadership because this member is unfit to be the leader. If the disk hangs, a successor is nominated
-     * instead: Ratis rejects a transfer until the term's first entry and any configuration change are committed, which
-     * a hung disk prevents. Merely stepping down would not help, because the former leader usually wins again.
+     * instead. Ratis rejects a transfer until the term's first entry and any configuration change are committed, and a
+     * hung disk prevents that. Merely stepping down would not help, because the former leader usually wins again.
      */
     public void giveUpLead(boolean diskHangs) {
         try {
@@ -361,8 +361,9 @@ public final class Membership {
     }
 
     /**
-     * Adds a voter. Any voter with the newcomer's node ID or address first becomes a vacancy, in a separate
-     * configuration change. The newcomer retries its request, so a new leader resumes an interrupted replacement.
+     * Adds a voter. Any voter with the newcomer's node ID or address first loses its vote and becomes a vacancy, in a
+     * separate configuration change. The newcomer retries its request, so a new leader resumes an interrupted
+     * replacement.
      */
     private void commitAddition(GroupMembers before, MembershipChange change) throws IOException {
         assert Thread.holdsLock(this) : "one change at a time";
@@ -449,9 +450,9 @@ public final class Membership {
     }
 
     /**
-     * Checks that the member with the newcomer's node ID, if any, is lost and may be replaced: it is not this leader,
-     * and does not respond at another address. Other shards follow shard 0, so there a peer ID that shard 0 has dropped
-     * counts as lost, even if its machine has returned.
+     * Checks that the member with the newcomer's node ID, if any, is lost and may be replaced. That member must not be
+     * this leader, and must not respond at another address. In shards other than shard 0, a peer ID that shard 0 has
+     * dropped always counts as lost, even if its machine has returned.
      */
     private void requireGone(@Nullable RaftPeer known, MembershipChange change) throws MemberRefusedException {
         if (known == null || (group.shard() > 0 && !inCluster.test(known))) {
@@ -466,9 +467,9 @@ public final class Membership {
     }
 
     /**
-     * Checks that no member with another node ID has the newcomer's address. This applies only to shard 0, from which
-     * only an operator may remove a member. Other shards follow that decision, so there the newcomer replaces the
-     * address's former owner.
+     * Checks that no member with another node ID has the newcomer's address. The check applies only to shard 0, because
+     * only an operator may remove a member from the cluster. Other shards follow the membership of shard 0, so there
+     * the newcomer replaces the address's former owner.
      */
     private void requireFreeAddress(MembershipChange change) throws MemberRefusedException {
         String owner = peerDirectory.nodeAt(change.raftAddress());

@@ -58,8 +58,8 @@ public final class RaftDirectory {
         ENTERING,
         /**
          * The replica joins in place of the member with the same node ID. If an operator removes that member meanwhile,
-         * the replica must not join as a new one. The file contains the group ID and then the members' addresses, one
-         * per line, because the one member that the replica was configured with may fail.
+         * the replica must not join as a new member. The file contains the group ID and then the members' addresses,
+         * one per line. The addresses are needed in case the one member in the replica's settings fails.
          */
         REPLACING,
         /** A block transfer by {@code SnapshotInstaller} is unfinished, so the replica must not apply Raft entries. */
@@ -134,7 +134,8 @@ public final class RaftDirectory {
     /**
      * Derives a replica's phase from its marker files and its Raft log. A marker that contradicts the log is stale and
      * ignored, because a crash can separate a marker from its action. Releases up to 0.3.0 also keep {@code REMOVED}
-     * until a re-added member serves. So only the leader can determine whether a replica that has a log was removed.
+     * until a re-added member serves. So that marker is ignored if the replica has a log, and only the leader can
+     * confirm the removal.
      *
      * @param inGroup whether Ratis has a log for the replica
      * @param knowsMembers whether that log contains a configuration. Needed because the first releases wrote no
@@ -231,8 +232,8 @@ public final class RaftDirectory {
     }
 
     /**
-     * Generates the peer ID for a directory that has no ID file. Fails if Raft logs or membership markers exist: every
-     * release persists the ID before it enters a group, so no crash can explain that state.
+     * Generates the peer ID for a directory that has no ID file. Fails if Raft logs or membership markers exist. Every
+     * release persists the ID before entering a group, so no crash can leave those without the ID file.
      */
     private PeerFile firstId() throws IOException {
         List<Path> found = new ArrayList<>(LogFiles.all(disk, groups));
@@ -364,8 +365,8 @@ public final class RaftDirectory {
     }
 
     /**
-     * Returns whether this server may form a cluster without any peer. A former member may not, because it would fork
-     * the ledger, unless the operator requested that or an earlier forming was interrupted.
+     * Returns whether this server may form a cluster without any peer. A former member may not, because that would fork
+     * the ledger. The exceptions are a request by the operator, and an earlier forming that was interrupted.
      */
     boolean mayFormAlone() throws IOException {
         Recovery recovery = recovery(Marker.RECOVERING);

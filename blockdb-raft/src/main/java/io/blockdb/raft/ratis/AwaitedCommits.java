@@ -7,8 +7,9 @@ import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftPeer;
 
 /**
- * Tracks, on a shard's leader, which log indexes the clients of each follower are waiting for. Those commits are
- * announced immediately. Announcing every commit immediately would double the number of messages.
+ * Tracks, on a shard's leader, which log indexes the clients of each follower are waiting for. The leader announces the
+ * commit of those entries to the follower immediately. Announcing every commit immediately would double the number of
+ * messages.
  */
 public final class AwaitedCommits {
     final List<FollowerAppender> appenders = new CopyOnWriteArrayList<>();
@@ -30,7 +31,7 @@ public final class AwaitedCommits {
             forEach(follower, appender -> appender.await(appender.getRaftLog().getNextIndex()));
         }
         T submitted = submit.get();
-        // Register again: another entry may have taken the expected index.
+        // Register the awaited index again, because another entry may have taken the expected index.
         for (String follower : followers) {
             forEach(follower, appender -> appender.await(appender.getRaftLog().getNextIndex() - 1));
         }

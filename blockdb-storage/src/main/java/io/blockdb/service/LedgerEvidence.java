@@ -79,9 +79,8 @@ public record LedgerEvidence(
     }
 
     /**
-     * Returns a receipt that proves a block's header: the receipt, without the value, of an entry in the block that the
-     * caller may see or has written. Returns null if there is no such entry, because the receipt's hashes would let the
-     * caller test guesses about the block's entries.
+     * Returns a receipt that proves a block's header. A receipt discloses its entry, so this picks an entry of the
+     * block that the caller may see or has written, and omits the value. Returns null if the block has no such entry.
      */
     private @Nullable Receipt header(long height, Checkpoint checkpoint, ReceiptRights permissions) throws IOException {
         LedgerBlock block = block(height);

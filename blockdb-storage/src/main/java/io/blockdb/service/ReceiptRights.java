@@ -33,8 +33,8 @@ public record ReceiptRights(String author, boolean audits, boolean readsAll, Lis
 
     /**
      * Returns whether the caller may obtain the receipt of an entry. Permission to read a table also covers the system
-     * entries about that table: its policy, state roots, signed totals and erasures. The shard layout is visible to
-     * everyone, because every verifier needs it.
+     * entries about that table: its policy, state roots, entry counts ({@code _totals}) and erasures. The shard layout
+     * is visible to everyone, because every verifier needs it.
      *
      * @param erasure the entry's value if the entry is in {@code _erasures}; otherwise null
      */

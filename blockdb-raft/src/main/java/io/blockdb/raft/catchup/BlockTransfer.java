@@ -129,9 +129,9 @@ public final class BlockTransfer {
      * Fetches the blocks that the local ledger lacks, and returns the position in the sender's Raft log that the ledger
      * has then reached. Nothing else may change the ledger meanwhile.
      *
-     * <p>The sender omits a value that is erased during the transfer, and the erasure may lie after that position. The
-     * Raft entries before the erasure could not be applied without the value, so the transfer is repeated until it
-     * includes the erasure.
+     * <p>The sender omits a value that is erased during the transfer, and the erasure's Raft entry may lie after the
+     * returned position. The Raft entries in between could not be applied without the value, so the transfer is
+     * repeated until it includes the erasure.
      *
      * @param others the members to fetch from if the source fails, for example at a corrupt block. The final blocks and
      *     the position still come from the source

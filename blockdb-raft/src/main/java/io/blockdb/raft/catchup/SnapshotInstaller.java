@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
  * Replaces Raft's InstallSnapshot for a member whose next entries the leader has purged. It fetches the missing ledger
  * blocks, and then restarts the replica's Raft instance at the log position that they reach.
  *
- * <p>Ratis could install that position as a snapshot, but it completes the installation only while the same leader
- * keeps requesting it, and it keeps an empty segment of the old log. Either leaves the member stuck.
+ * <p>Installing that position as a Ratis snapshot could leave the member stuck, for two reasons. Ratis completes the
+ * installation only while the same leader keeps requesting it, and Ratis keeps an empty segment of the old log.
  *
  * <p>The marker file {@code FETCHING} records an unfinished transfer across crashes. The ledger may then lack an erased
  * value without having its erasure yet, so the member applies no Raft entries.
@@ -49,8 +49,8 @@ public final class SnapshotInstaller {
     private final AtomicBoolean running = new AtomicBoolean();
 
     /**
-     * The Raft address of the leader that last requested a transfer; null if none has. It is the fallback source,
-     * because a new member has no configuration yet.
+     * The Raft address of the leader that last requested a transfer; null if none has. Blocks are fetched from there if
+     * no leader is known, as on a new member that has no configuration yet.
      */
     private volatile @Nullable String requestingLeader;
 
@@ -135,8 +135,8 @@ public final class SnapshotInstaller {
     }
 
     /**
-     * Fetches blocks, in up to three passes while a pass takes at least a second. The writes made during a long pass
-     * arrive faster as blocks than as Raft entries.
+     * Fetches blocks. A pass that takes at least a second is followed by another, up to three passes in all, because
+     * the writes made meanwhile arrive faster as blocks than as Raft entries.
      */
     private AppliedPoint fetchBlocks() throws IOException {
         for (int transfers = 1; ; transfers++) {

@@ -181,8 +181,8 @@ public final class LedgerStateMachine extends DurableStateMachine {
 
     /**
      * Whether this member is leaving its group because it cannot apply an entry. This instance then skips all entries,
-     * until a new state machine replaces it. Throwing is not an option, because Ratis hangs if it gets an exception
-     * while it closes.
+     * until a new state machine replaces it. It must not throw instead, because Ratis hangs if it gets an exception
+     * while closing.
      */
     private volatile boolean abandoned;
 
@@ -241,8 +241,8 @@ public final class LedgerStateMachine extends DurableStateMachine {
                 set(point);
             }
         });
-        // Fetched blocks may already contain this member's pending writes, which would otherwise be resubmitted in the
-        // next term.
+        // Fail this member's pending writes as unknown. Blocks fetched from another member may already contain them, so
+        // they must not be resubmitted in the next term.
         listener.skipped();
     }
 
@@ -479,7 +479,8 @@ public final class LedgerStateMachine extends DurableStateMachine {
 
     /**
      * Compares the leader's newest block hash, which every proposal carries, with the local block at that height. On a
-     * mismatch either member may be wrong, so this method only notifies the listener, and applying continues.
+     * mismatch, either this member or the leader may be wrong. So this method only notifies the listener, and applying
+     * continues.
      */
     @GuardedBy("lock")
     private void compareWithLeader(ProposalHeader proposal) {

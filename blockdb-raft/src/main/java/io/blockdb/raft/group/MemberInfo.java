@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  * @param lastHash the hash of the newest block in hex; empty if there is none
  * @param time its machine's clock, in microseconds since the Unix epoch
  * @param holdsErased whether its ledger or Raft log may still contain a value whose erasure it has applied
- * @param erasedBlocks the block count at which a member has applied all erasures that this member has applied
+ * @param erasedBlocks a block count that includes every erasure that it has applied; 0 if there is none. A member with
+ *     fewer blocks may still have an erased value
  * @param details further fields, which are {@link Details#UNKNOWN} from an older release
  * @param upgraded the peer IDs of the members known to be upgraded, including its own, in the format of
  *     {@code PeerVersions}; empty from an older release

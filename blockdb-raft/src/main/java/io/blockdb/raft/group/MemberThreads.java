@@ -32,8 +32,8 @@ public final class MemberThreads {
     private static final long STOP_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /**
-     * How long a shard may hold a permit for a Raft round. A slower shard, such as one without a leader, then no longer
-     * delays the others.
+     * How long a shard may hold a permit for a Raft round. The permit is then released, so that a slow shard, such as
+     * one without a leader, does not delay the others.
      */
     private static final long PERMIT_HOLD_MILLIS = 20;
 

@@ -51,12 +51,15 @@ public class PeerDirectory {
     private final Map<String, String> rejections = new ConcurrentHashMap<>();
 
     /**
-     * For each unreachable member, the problem reported by a server that has its node ID and address but another peer
-     * ID; empty if there is no such server.
+     * For each unreachable member, the problem that its replacement reports; empty if there is no replacement. A
+     * replacement is a server with the member's node ID and address, but another peer ID.
      */
     private final Map<RaftPeerId, String> successorProblems = new ConcurrentHashMap<>();
 
-    /** For each address that leads to a server that advertises a different address, that server's node ID. */
+    /**
+     * Maps each address that reaches the wrong server to that server's node ID. A server is the wrong one if it
+     * advertises a different address.
+     */
     private final Map<String, String> misroutedAddresses = new ConcurrentHashMap<>();
 
     private record CachedInfo(MemberInfo info, long time, long clockOffsetMillis) {}
@@ -291,7 +294,7 @@ public class PeerDirectory {
                 info.policy());
     }
 
-    /** Name of the member with a Raft address, empty if there is none. */
+    /** Returns the node ID of the member with a Raft address, or an empty string if there is none. */
     public String nodeAt(String raftAddress) {
         for (RaftPeer peer : group.members().all()) {
             if (peer.getAddress().equals(raftAddress)) {

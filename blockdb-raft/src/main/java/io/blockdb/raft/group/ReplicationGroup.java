@@ -46,8 +46,8 @@ public class ReplicationGroup {
     private static final long LOST_MILLIS = 2_000;
 
     /**
-     * The Ratis server; null until {@link #use} sets it. The server needs the database, which in turn needs this
-     * object.
+     * The Ratis server; null until {@link #use} sets it. It is set late because the server needs the database, which in
+     * turn needs this object.
      */
     private volatile @Nullable RaftServer ratisServer;
 
@@ -480,8 +480,8 @@ public class ReplicationGroup {
                         client, server().getId(), require(), callIds.incrementAndGet(), CHANGE_TIMEOUT_MILLIS, 1)));
                 return;
             } catch (TimeoutIOException timeout) {
-                // Change "purge after an earlier timer": retry until the real deadline. Ratis never cancels the timer
-                // of an earlier snapshot request, which then fails whichever request is pending.
+                // Ratis patch "purge after an earlier timer": retry until the real deadline. Ratis never cancels the
+                // timer of an earlier snapshot request, which then fails whichever request is pending.
                 if (System.nanoTime() - deadline >= 0) {
                     throw timeout;
                 }

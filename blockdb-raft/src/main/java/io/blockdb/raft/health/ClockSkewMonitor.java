@@ -80,8 +80,9 @@ public final class ClockSkewMonitor {
     }
 
     /**
-     * Returns whether this member's clock is good enough for a leader. A member whose clock is outvoted must not lead,
-     * because a leader also signs requests to backup buckets with its machine's clock.
+     * Returns whether this member's clock is good enough for a leader. A member whose clock the others have outvoted
+     * must not lead. A leader writes the continuous backup, and signs those requests with its machine's clock, not with
+     * the agreed time.
      */
     public boolean canLead() {
         return clock.deviation().isEmpty() && (clock.refusal().isEmpty() || !clock.isSet());
@@ -167,8 +168,8 @@ public final class ClockSkewMonitor {
     }
 
     /**
-     * Returns whether a server belongs to another Raft group, as a former peer may after a recovery. Its clock is
-     * ignored, because it could hide that this server was suspended.
+     * Returns whether a server belongs to another Raft group, as a former peer may after a recovery. Such a server's
+     * clock is ignored, because agreeing with it could hide that this server's machine was suspended.
      */
     private boolean isOfAnotherCluster(MemberInfo server) {
         RaftGroupId id = group.id();

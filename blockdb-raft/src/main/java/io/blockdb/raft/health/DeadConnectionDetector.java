@@ -20,7 +20,8 @@ final class DeadConnectionDetector {
 
     /**
      * How long a lagging follower's match index may stand still before its connections are replaced. Heartbeats use a
-     * separate connection, so the one for entries can die alone. The limit is generous, because an entry may be large.
+     * separate connection, so they can continue while the connection for entries is dead. The limit is generous,
+     * because an entry may be large.
      */
     private static final long STUCK_MILLIS = 15_000;
 

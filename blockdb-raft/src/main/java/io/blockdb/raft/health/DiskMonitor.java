@@ -40,8 +40,8 @@ public final class DiskMonitor {
     private volatile boolean hasRoom = true;
 
     /**
-     * Measures how long one write has been waiting for its fsync. Once that write is synced, it tracks the newest
-     * write.
+     * Measures how long one write has been waiting for its fsync. Once that write is synced, the measurement restarts
+     * with the newest write.
      */
     private static final class PendingSync {
         private long awaited = Long.MIN_VALUE;

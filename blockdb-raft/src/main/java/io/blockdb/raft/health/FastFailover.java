@@ -25,9 +25,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Starts an election as soon as the leader's process has died, without waiting for the election timeout.
  *
- * <p>The leader's machine then closes the process's connections and rejects new ones. Each follower that observes both
- * queries the others for their last log index, and only the one with the longest log becomes a candidate. A false alarm
- * costs an election, but no data. A leader that merely stops responding is left to the election timeout.
+ * <p>When the process dies, its machine closes the process's connections and rejects new ones. Each follower that
+ * observes both signs queries the other followers for their last log index, and only the follower with the longest log
+ * becomes a candidate. A false alarm costs an election, but no data. A leader that merely stops responding is left to
+ * the election timeout.
  *
  * <p>Threading: thread-safe.
  */

@@ -109,8 +109,8 @@ public final class FaultMonitor {
 
     /**
      * Returns the temporary error that keeps this member from applying writes, or null if there is none. A hung disk
-     * counts only if the cluster has committed entries that this member lacks. Otherwise the other members are just as
-     * slow, and clients may as well wait here.
+     * counts only if the cluster has committed entries that this member lacks. If it has not, the other members are
+     * just as slow, and clients may as well wait for this member.
      */
     public @Nullable Throwable delay() {
         return disk.hangs() && progress.lacksCommitted() ? new IOException(disk.hangReason()) : applyStall.cause();
@@ -223,9 +223,9 @@ public final class FaultMonitor {
     }
 
     /**
-     * Restarts a division that Ratis has closed. Ratis does that if the election timeout expires while the member is
-     * outside its own configuration, because it is joining or leaving. The next leader may need its vote, so the
-     * division must return with the same peer ID and log.
+     * Restarts a division that Ratis has closed. Ratis closes a division if the election timeout expires while the
+     * member is outside its own configuration, because the member is joining or leaving. The next leader may need this
+     * member's vote, so the division must return with the same peer ID and log.
      */
     private void reopen() {
         String name = GroupIds.name(group.shard());

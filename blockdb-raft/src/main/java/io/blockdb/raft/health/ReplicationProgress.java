@@ -27,8 +27,8 @@ final class ReplicationProgress {
     private static final long BEHIND_MILLIS = 5_000;
 
     /**
-     * How long waiting for an LSM flush or compaction still counts as progress. Restarting Raft would not help such a
-     * member, but after this time it counts as stalled.
+     * How long waiting for an LSM flush or compaction still counts as progress, because restarting Raft would not help.
+     * After this time, the member counts as stalled.
      */
     private static final long BUSY_MILLIS_MAX = 60_000;
 
@@ -128,8 +128,8 @@ final class ReplicationProgress {
     }
 
     /**
-     * Measures how long this member has been elected without becoming ready. Until a new leader has applied its first
-     * entry, no member has a leader's state to compare with.
+     * Measures how long this member has been the elected leader without becoming ready. This needs its own measurement,
+     * because until a new leader has applied its first entry, there is no leader's log state to compare with.
      */
     private void noteElection(long now) {
         if (!unready) {

@@ -71,7 +71,7 @@ public final class Balancer {
                 continue;
             }
             copying |= copies;
-            // Make a move only if two plans in a row contain it. Servers respond at different times, so one topology
+            // Make a move only if two plans in a row contain it. Servers respond at different times, so a single poll
             // may show a state that never existed.
             if (previousMoves.contains(move)) {
                 execute(move, topology.serverOf(leader), topology.of(move.shard(), move.member()));

@@ -106,7 +106,8 @@ public record ClusterTopology(List<Voter> members, List<ReplicaStatus> replicas)
 
     private void planReplicas(int shard, List<Voter> wanted, List<RebalanceMove> moves) {
         List<Voter> voters = voters(shard);
-        // An old replica must stay until the new one can sign, because it introduces the new replica's signing key.
+        // An old replica must stay until the new replica can sign, because the old replica vouches for the new signing
+        // key.
         boolean anyCanSign = of(shard).stream().anyMatch(ReplicaStatus::canSign);
         String incomplete = "";
         for (Voter member : wanted) {

@@ -7,7 +7,7 @@ import java.util.List;
  *
  * @param writes the transaction's writes in this shard, as text for the operator. They omit the values, because no
  *     erasure would reach the report
- * @param losses the shards that lack entries to which this shard's record of the transaction refers
+ * @param losses the shards that have lost their share of the transaction, according to this shard's record of it
  */
 public record TransactionRemains(State state, List<String> writes, List<Loss> losses) {
     /** How far two-phase commit has progressed in the shard. */

@@ -16,9 +16,9 @@ import org.apache.ratis.server.raftlog.RaftLog;
  * Serialises a follower's AppendEntries requests, so that a successful response acknowledges only entries that are
  * synced to disk.
  *
- * <p>Change "one append at a time": each request waits for the response to the previous one. During a log truncation,
- * Ratis still counts the truncated indexes as synced, and would acknowledge new entries at those indexes before writing
- * them. If the queue is empty and the term is already durable, a request runs on the caller's thread.
+ * <p>Ratis patch "one append at a time": each request waits for the response to the previous one. During a log
+ * truncation, Ratis still counts the truncated indexes as synced, and would acknowledge new entries at those indexes
+ * before writing them. If the queue is empty and the term is already durable, a request runs on the caller's thread.
  *
  * <p>Threading: thread-safe.
  */
@@ -80,10 +80,10 @@ final class AppendQueue {
     }
 
     /**
-     * Change "no vote during an append": appends while holding the division's lock. Ratis releases that lock between
-     * checking the term and appending, and a vote granted in between would ignore entries that the leader then counts.
-     * The division must first become a follower, because a leader or candidate that steps down waits for threads that
-     * need the lock.
+     * Ratis patch "no vote during an append": appends while holding the division's lock. Ratis releases that lock
+     * between checking the term and appending. A vote granted in between would ignore the new entries, although the
+     * leader counts them as replicated. The division must first become a follower, because a leader or candidate that
+     * steps down waits for threads that need the lock.
      */
     private static CompletableFuture<AppendEntriesReplyProto> appendInTerm(
             RaftServer.Division division, AppendEntriesRequestProto request) throws IOException {
@@ -98,9 +98,10 @@ final class AppendQueue {
     }
 
     /**
-     * Change "members from the log": appends, and then reapplies the configuration entries that Ratis has dropped.
-     * Ratis forgets those that follow a repeated request, and those in a request that truncates the log. The follower
-     * would otherwise keep an older configuration, and count the wrong quorum as a candidate or leader.
+     * Ratis patch "members from the log": appends, and then reapplies the configuration entries that Ratis has dropped.
+     * Ratis forgets the configuration entries that follow a repeated request, and those in a request that truncates the
+     * log. The follower would otherwise keep an older configuration, and count the wrong quorum as a candidate or
+     * leader.
      */
     private static CompletableFuture<AppendEntriesReplyProto> appendWithMembers(
             RaftServer.Division division, AppendEntriesRequestProto request) throws IOException {
@@ -127,10 +128,10 @@ final class AppendQueue {
     }
 
     /**
-     * Change "confirm after the sync": delays a successful response until its entries are synced, by polling the flush
-     * index. Ratis immediately acknowledges entries that its log already has, although a former leader's log may have
-     * them unsynced. No truncation runs at this point, so the flush index is reliable. If the term has changed
-     * meanwhile, the response becomes a rejection.
+     * Ratis patch "confirm after the sync": delays a successful response until its entries are synced, by polling the
+     * flush index. Ratis immediately acknowledges entries that the log already has. But if this member appended them as
+     * the former leader, they may not be synced yet. No truncation runs at this point, so the flush index is reliable.
+     * If the term has changed meanwhile, the response becomes a rejection.
      */
     private static CompletableFuture<AppendEntriesReplyProto> whenSynced(
             RaftServer.Division division,

@@ -24,9 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Change "direct appender": the leader's fast path for AppendEntries to a follower that has acknowledged everything
- * sent so far. It uses Ratis's messages, but avoids thread handoffs: the thread that has something to send sends it,
- * and network threads handle the request and the response.
+ * Ratis patch "direct appender": the leader's fast path for AppendEntries to a follower that has acknowledged
+ * everything sent so far. It uses Ratis's messages, but avoids thread handoffs: the thread that has something to send
+ * sends it, and network threads handle the request and the response.
  *
  * <p>The fast path handles only success, and changes no replication index in Ratis until the follower has acknowledged
  * a request. After any other outcome it closes its stream, and Ratis's own appender sends the same entries. That
@@ -65,7 +65,7 @@ final class DirectAppender {
 
     /**
      * The last log index that is left to Ratis's own appender. The fast path is unused until the follower has
-     * acknowledged it.
+     * acknowledged that index.
      */
     @GuardedBy("this")
     private long fallbackUpToIndex = RaftLog.INVALID_LOG_INDEX;
@@ -98,10 +98,10 @@ final class DirectAppender {
 
         @Override
         public void onMessage(AppendEntriesReplyProto reply) {
+            // Older releases respond even to a request that needs no response. Ignore such a success.
             if (reply.getResult() != AppendResult.SUCCESS) {
                 failed(this, reply.getResult());
-            } else if (reply.getServerReply().getCallId()
-                    != RaftCallFilter.NO_ANSWER) { // Older releases respond regardless.
+            } else if (reply.getServerReply().getCallId() != RaftCallFilter.NO_ANSWER) {
                 confirmed(this, reply);
             }
         }
@@ -142,9 +142,9 @@ final class DirectAppender {
     }
 
     /**
-     * Sends one request, unless one is in flight. The request carries the entries that the follower lacks if
-     * {@code withEntries} is set, and otherwise only the commit index, which needs no response. Returns the commit
-     * index that was sent, or -1 if nothing was sent.
+     * Sends one AppendEntries request, unless one is in flight. If {@code withEntries} is set, the request carries the
+     * entries that the follower lacks. Otherwise it carries only the commit index, and needs no response. Returns the
+     * commit index that was sent, or -1 if nothing was sent.
      */
     synchronized long send(boolean withEntries) {
         Stream open = stream;

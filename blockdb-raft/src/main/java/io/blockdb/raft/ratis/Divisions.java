@@ -31,8 +31,8 @@ public final class Divisions {
     private Divisions() {}
 
     /**
-     * Change "direct proposal": submits a client request directly to the division. {@code RaftServer} would hand the
-     * request to another thread and wait for it.
+     * Ratis patch "direct proposal": submits a client request directly to the division. {@code RaftServer} would hand
+     * the request to another thread and wait for it.
      */
     public static CompletableFuture<RaftClientReply> submit(RaftServer.Division division, RaftClientRequest request)
             throws IOException {
@@ -40,17 +40,18 @@ public final class Divisions {
     }
 
     /**
-     * Change "new connections": makes Ratis replace its connections to a member. Ratis does not probe its connections,
-     * so it would use a dead one until TCP times out.
+     * Ratis patch "new connections": makes Ratis replace its connections to a member. Ratis does not probe its
+     * connections, so it would use a dead one until TCP times out.
      */
     public static void reconnect(RaftServer server, RaftPeerId member) {
         server.getServerRpc().handleException(member, new IOException("the connection may be dead"), true);
     }
 
     /**
-     * Change "vote of a new member": finishes starting a new member when a vote request arrives, so that it can vote.
-     * Ratis waits until a leader has confirmed the member's addition, but if that leader fails first, the next election
-     * may need the vote. Candidates contact only members, so the request is an equivalent confirmation.
+     * Ratis patch "vote of a new member": finishes starting a new member when a vote request arrives, so that the
+     * member can vote. Ratis waits until a leader has confirmed the member's addition. But if that leader fails first,
+     * the next election may need the new member's vote. Candidates contact only members, so a vote request also
+     * confirms the addition.
      */
     static void startVoting(RaftServer.Division division) {
         synchronized (division) { // Ratis holds this lock when a leader's message completes the start.
@@ -98,9 +99,9 @@ public final class Divisions {
     }
 
     /**
-     * Change "list with the same ids": changes the configuration with compare-and-set semantics, and blocks until the
-     * change has ended. Ratis compares configurations only by peer ID. It would skip a change of any other field, and
-     * would not notice that another leader has made one.
+     * Ratis patch "list with the same ids": changes the configuration with compare-and-set semantics, and blocks until
+     * the change has ended. Ratis compares configurations only by peer ID. It would skip a change of any other field,
+     * and would not notice that another leader has changed such a field.
      *
      * @param expected tests whether the {@link #committedMembers} are still those on which the request was based
      */
@@ -128,15 +129,15 @@ public final class Divisions {
     }
 
     /**
-     * Change "end of a failed handover": clears a pending leadership transfer. Ratis keeps a transfer that fails
-     * immediately, and rejects all writes until the next election.
+     * Ratis patch "end of a failed handover": clears a pending leadership transfer. If a transfer fails immediately,
+     * Ratis keeps it pending, and rejects all writes until the next election.
      */
     public static void endTransfer(RaftServer.Division division) throws IOException {
         Reflection.call(division, "onGroupLeaderElected");
     }
 
     /**
-     * Change "early election": makes this follower a candidate immediately, by passing it the StartLeaderElection
+     * Ratis patch "early election": makes this follower a candidate immediately, by passing it the StartLeaderElection
      * request (TimeoutNow in Raft) that a leadership transfer uses.
      */
     public static void campaign(RaftServer.Division division, RaftPeerId formerLeader) throws IOException {
@@ -144,8 +145,9 @@ public final class Divisions {
     }
 
     /**
-     * Change "nomination": asks a follower to start an election immediately. Ratis's leadership transfer would wait for
-     * the leader's own disk. Returns false if the follower rejects the request, as it does while it lacks entries.
+     * Ratis patch "nomination": asks a follower to start an election immediately. Ratis's leadership transfer would
+     * wait for the leader's own disk. Returns false if the follower rejects the request, as it does while it lacks
+     * entries.
      */
     public static boolean nominate(RaftServer.Division division, RaftPeerId follower) throws IOException {
         return division.getRaftServer()

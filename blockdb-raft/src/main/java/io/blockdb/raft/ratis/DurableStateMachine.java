@@ -51,9 +51,9 @@ public class DurableStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Change "durable file": on the first flush of a new log segment, syncs the log directory and the previous segment.
-     * Ratis syncs neither the new segment's directory entry nor the truncation before it, so a power failure could lose
-     * the whole segment. Ratis calls this method before each fsync of the log, and waits for it.
+     * Ratis patch "durable file": on the first flush of a new log segment, syncs the log directory and the previous
+     * segment. Ratis syncs neither the new segment's directory entry nor the truncation before it, so a power failure
+     * could lose the whole segment. Ratis calls this method before each fsync of the log, and waits for it.
      */
     @Override
     public CompletableFuture<Void> flush(long index) {
@@ -62,8 +62,8 @@ public class DurableStateMachine extends BaseStateMachine {
             if (!file.equals(syncedFile)) {
                 Path log = Objects.requireNonNull(directory);
                 LogSegments.syncClosed(log);
-                // Each term starts a new segment. A sole member sends no message that would have synced its vote, so
-                // sync it here.
+                // Each term starts a new segment, so sync the vote here. Votes are normally synced before a message is
+                // sent, but a sole member sends none.
                 vote.updateCopy(log);
                 syncedFile = file;
             }
@@ -95,9 +95,9 @@ public class DurableStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Change "members after a failed write": durably rewrites Ratis's configuration file. Must precede a purge of the
-     * log up to {@code index}. Ratis only logs a failure to write that file, which leaves it empty or outdated, and the
-     * log as the only record of the configuration.
+     * Ratis patch "members after a failed write": durably rewrites Ratis's configuration file. Must precede a purge of
+     * the log up to {@code index}. Ratis only logs a failure to write that file. The file is then empty or outdated,
+     * and the Raft log is the only record of the configuration.
      */
     protected final void storeMembers(long index) throws IOException {
         RaftServer.Division known = division();

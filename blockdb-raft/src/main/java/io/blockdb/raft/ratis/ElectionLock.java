@@ -10,10 +10,10 @@ import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Change "election under the lock": a proxy that makes Ratis's {@code LeaderElection} hold the division's lock when it
- * changes the term, vote or role. The election locks only an adapter of the division, while all other threads lock the
- * division itself. A candidate could therefore vote for itself while granting the same term's vote to another. Both
- * threads would write the vote file at once, and after a restart the member could vote again.
+ * Ratis patch "election under the lock": a proxy that makes Ratis's {@code LeaderElection} hold the division's lock
+ * when it changes the term, vote or role. The election locks only an adapter of the division, while all other threads
+ * lock the division itself. A candidate could therefore vote for itself while granting the same term's vote to another.
+ * Both threads would write the vote file at once, and after a restart the member could vote again.
  */
 record ElectionLock(RaftServer.Division division, Object election, Object adapter) implements InvocationHandler {
     /** The names of the adapter's methods that change the term, vote or role. */
@@ -21,8 +21,8 @@ record ElectionLock(RaftServer.Division division, Object election, Object adapte
 
     /**
      * Installs the proxy in the division's running election, if it is not there yet. Must precede each outgoing vote or
-     * pre-vote request. That is early enough, because an election increments the term only after a pre-vote, or at its
-     * start, where Ratis holds the division's lock.
+     * pre-vote request. That is early enough, because an election increments the term only after a pre-vote, or when
+     * the election starts. At the start, Ratis itself holds the division's lock.
      */
     static void install(RaftServer.Division division) throws IOException {
         Object election =

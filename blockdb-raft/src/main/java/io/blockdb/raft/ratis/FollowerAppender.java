@@ -99,9 +99,9 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "commit announcement": returns whether an empty request should now carry the commit index to the follower.
-     * Ratis would wait for the next entry or heartbeat. This appender waits about 20 ms, or not at all if a client of
-     * the follower is waiting for the commit.
+     * Ratis patch "commit announcement": returns whether an empty request should now carry the commit index to the
+     * follower. Ratis would wait for the next entry or heartbeat. This appender waits about 20 ms, or not at all if a
+     * client of the follower is waiting for the commit.
      */
     private boolean isCommitAnnouncementDue() {
         long committed =
@@ -113,9 +113,9 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "spare follower": returns whether new entries for this follower may be delayed by up to 10 ms, because
-     * enough other followers receive them for a quorum. The follower then syncs once for many entries. A wrong result
-     * only delays a commit.
+     * Ratis patch "spare follower": returns whether new entries for this follower may be delayed by up to 10 ms,
+     * because enough other followers receive them for a quorum. The follower then syncs once for many entries. A wrong
+     * result only delays a commit.
      */
     private boolean isSpare() {
         if (awaitedIndex.get() > getFollower().getMatchIndex() || silenceMillis() >= SPARE_DELAY_MILLIS) {
@@ -133,8 +133,8 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Returns whether this follower gets new entries in preference to {@code other}: it has a higher match index, has
-     * the same and responded earlier, or has a client waiting for a commit.
+     * Returns whether this follower gets new entries in preference to {@code other}. It does if it has a higher match
+     * index, if it has the same match index and responded earlier, or if one of its clients is waiting for a commit.
      */
     private boolean isPreferredTo(FollowerInfo other) {
         FollowerInfo own = getFollower();
@@ -150,9 +150,9 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "leaving member last": returns whether to withhold an entry from a follower that is being removed, until a
-     * majority of the remaining members has synced it. Ratis does not let that follower become a candidate. If it had
-     * the longest log, it would also deny its vote to every other candidate.
+     * Ratis patch "leaving member last": returns whether to withhold an entry from a follower that is being removed,
+     * until a majority of the remaining members has synced the entry. Ratis does not let that follower become a
+     * candidate. If the follower had the longest log, it would also deny its vote to every other candidate.
      */
     private boolean holdsBack(RaftConfiguration members, long index) {
         if (!isLeaving(members)) {
@@ -182,7 +182,9 @@ final class FollowerAppender extends GrpcLogAppender {
         return entries;
     }
 
-    /** Sends any due entries or commit index through the fast path, unless that is closed or busy. */
+    /**
+     * Sends any due entries or commit index through the {@link DirectAppender}, unless its stream is closed or busy.
+     */
     private void useDirectAppender() {
         boolean entries = super.hasAppendEntries() && !isSpare();
         if (entries || isCommitAnnouncementDue()) {
@@ -196,8 +198,8 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "sleep without a call": returns true only if entries or a heartbeat are due. Ratis also returns true while
-     * it has no open call to the follower. With nothing to send it opens none, so its sender thread would spin.
+     * Ratis patch "sleep without a call": returns true only if entries or a heartbeat are due. Ratis also returns true
+     * while it has no open call to the follower. With nothing to send it opens none, so its sender thread would spin.
      */
     @Override
     public boolean shouldSendAppendEntries() {
@@ -210,9 +212,10 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "no lead during a truncation": waits until the appends that this leader received as a follower have
+     * Ratis patch "no lead during a truncation": waits until the appends that this leader received as a follower have
      * finished. During a truncation, Ratis still counts the truncated indexes as synced, and would count the leader's
-     * unsynced copy of new entries towards a quorum. Nothing is committed while no follower receives entries.
+     * unsynced copy of new entries towards a quorum. This wait prevents that, because nothing is committed while no
+     * follower receives entries.
      */
     private void awaitOwnLog() {
         CompletableFuture<?> appended =
@@ -223,8 +226,8 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "no appender for a removed member": returns whether the follower is neither in the configuration nor being
-     * added. A leader that is elected during a removal completes the removal with its first entry, but keeps this
+     * Ratis patch "no appender for a removed member": returns whether the follower is neither in the configuration nor
+     * being added. A leader that is elected during a removal completes the removal with its first entry, but keeps this
      * appender. The appender would keep replicating to the removed server, and re-adding that server would block all
      * further configuration changes.
      */
@@ -255,8 +258,8 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Sends through the fast path, and wakes the sender thread only if it has work. Ratis calls this method several
-     * times per entry, and a wake-up each time would cost more than sending.
+     * Sends through the fast path ({@link DirectAppender}), and wakes the sender thread only if that thread has work.
+     * Ratis calls this method several times per entry, and a wake-up each time would cost more than sending.
      */
     @Override
     public void notifyLogAppender() {
@@ -282,9 +285,9 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "repeat after a lost answer": resends the last entry if its commit has waited two seconds for a response
-     * that Ratis no longer expects. Ratis relies on the response to the next entry, but a new leader accepts no further
-     * entry until its first one is committed.
+     * Ratis patch "repeat after a lost answer": resends the last entry if it is uncommitted, and its acknowledgement
+     * has been lost for two seconds. Ratis relies on the response to the next entry instead, but a new leader accepts
+     * no further entry until its first one is committed.
      */
     private void resendUnacknowledged() {
         long sent = getFollower().getNextIndex() - 1;
@@ -324,11 +327,11 @@ final class FollowerAppender extends GrpcLogAppender {
      * Returns the log position for an InstallSnapshot notification if the follower must fetch blocks, and otherwise
      * null.
      *
-     * <p>Change "pause while fetching": sleeps 50 ms between notifications. Ratis would poll a follower that is
+     * <p>Ratis patch "pause while fetching": sleeps 50 ms between notifications. Ratis would poll a follower that is
      * fetching blocks in a tight loop.
      *
-     * <p>Change "fetch at the log's start": a follower whose log ends just before the leader's first entry must also
-     * fetch blocks. Ratis cannot send that entry, because it no longer has the term of the previous one.
+     * <p>Ratis patch "fetch at the log's start": a follower whose log ends just before the leader's first entry must
+     * also fetch blocks. Ratis cannot send that entry, because it no longer has the term of the previous one.
      */
     @Override
     public @Nullable TermIndex shouldNotifyToInstallSnapshot() {
@@ -345,7 +348,7 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "heartbeat interval": returns the milliseconds until the next heartbeat is due, using the configured
+     * Ratis patch "heartbeat interval": returns the milliseconds until the next heartbeat is due, using the configured
      * interval. Ratis derives the interval from the election timeout, and has no setting for it.
      */
     @Override
@@ -360,9 +363,9 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "resend lost entries": lets the next index fall to or below the match index, if the follower requests
-     * that. Ratis would always resume after the acknowledged entries, and a follower that has lost some of them would
-     * reject that forever.
+     * Ratis patch "resend lost entries": lets the next index fall to or below the match index, if the follower requests
+     * that. Ratis would always resume after the acknowledged entries. A follower that has lost some of those entries
+     * would then reject every request.
      */
     @Override
     protected long getNextIndexForInconsistency(long rejectedIndex, long requestedIndex) {
@@ -374,11 +377,11 @@ final class FollowerAppender extends GrpcLogAppender {
     /**
      * Builds the next AppendEntries request, or returns null if there is nothing to send.
      *
-     * <p>Change "prompt admission": makes the leader check a new member's progress on each call. If the member lacks no
-     * entry, Ratis would notice that only after an election timeout.
+     * <p>Ratis patch "prompt admission": makes the leader check a new member's progress on each call. If the member
+     * lacks no entry, Ratis would notice that only after an election timeout.
      *
-     * <p>Change "heartbeats when due": suppresses heartbeats that are not due. Ratis would send a busy follower one for
-     * each new entry, which slows the follower down.
+     * <p>Ratis patch "heartbeats when due": suppresses heartbeats that are not due. Ratis would send a busy follower
+     * one for each new entry, which slows the follower down.
      */
     @Override
     public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean heartbeat)
@@ -411,9 +414,9 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "short requests": collects the entries of one AppendEntries request, up to a smaller byte limit. Ratis
-     * fills a request up to the maximum entry size, so a member that is catching up would receive 24 MB per shard at
-     * once.
+     * Ratis patch "short requests": collects the entries of one AppendEntries request, up to a smaller byte limit.
+     * Ratis fills a request up to the maximum entry size, so a member that is catching up would receive 24 MB per shard
+     * at once.
      */
     private static final class RequestEntries extends DataQueue<EntryWithData> {
         private final long bytesMax;
@@ -434,7 +437,7 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "kept signal": a wake-up signal that stays set until it is consumed. Ratis's own signal is lost if it
+     * Ratis patch "kept signal": a wake-up signal that stays set until it is consumed. Ratis's own signal is lost if it
      * arrives just before the sender thread sleeps.
      */
     private static final class LatchedSignal extends AwaitForSignal {

@@ -12,8 +12,8 @@ import org.apache.ratis.util.AutoCloseableLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Change "trimmed cache": measures and trims Ratis's cache of log entries. Ratis evicts cached segments only when it
- * starts a segment or has a cache miss, and a leader keeps the segment of its last applied entry. An idle log would
+ * Ratis patch "trimmed cache": measures and trims Ratis's cache of log entries. Ratis evicts cached segments only when
+ * it starts a segment or has a cache miss, and a leader keeps the segment of its last applied entry. An idle log would
  * therefore keep two segments, each of which can hold an entry of 24 MB. Ratis also counts only serialised bytes, which
  * for short entries are a third of their heap usage.
  *
@@ -56,8 +56,8 @@ public final class LogCache {
 
     /**
      * Evicts the oldest segments until the cache fits its limit. Keeps segments that are not yet applied or not yet
-     * closed on disk. Also keeps a segment that a follower needs next, unless a large entry has made it oversized: a
-     * hung follower would pin one such segment for each shard.
+     * closed on disk. Also keeps a segment that a follower needs next, unless a large entry has made the segment
+     * oversized. Otherwise a hung follower would pin an oversized segment for each shard.
      */
     public void trim(LogMemory limits) {
         long excess = bytes() - limits.cacheBytes();

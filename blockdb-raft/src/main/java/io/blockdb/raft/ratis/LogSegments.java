@@ -100,10 +100,10 @@ public final class LogSegments {
     }
 
     /**
-     * Change "log behind the ledger": deletes the log's segments if they start at or before the ledger's applied entry
-     * but do not contain it, as after a block transfer. If the log ends earlier, Ratis would reject all further entries
-     * because of the gap. If it has a different entry at that index, that entry and all later ones were never
-     * committed. The vote and configuration files are kept.
+     * Ratis patch "log behind the ledger": deletes the log's segments if they start at or before the ledger's last
+     * applied entry, but do not contain that entry. This happens after a block transfer. If the log ends before that
+     * entry, Ratis would reject all further entries because of the gap. If the log has a different entry at that index,
+     * that entry and all later ones were never committed. The vote and configuration files are kept.
      */
     private static void deleteUnlessItLeadsTo(Path log, AppliedPoint point) throws IOException {
         List<Path> files = list(log);
@@ -122,8 +122,8 @@ public final class LogSegments {
     }
 
     /**
-     * Change "sync at the start": syncs all segments and their parent directories. Ratis treats every entry that it
-     * finds as synced, but a killed process may have left some only in the page cache. The open segment is also
+     * Ratis patch "sync at the start": syncs all segments and their parent directories. Ratis treats every entry that
+     * it finds as synced, but a killed process may have left some only in the page cache. The open segment is also
      * rewritten, because after a failed fsync the kernel no longer marks its pages as dirty.
      */
     private static void syncAll(Path log) throws IOException {

@@ -15,7 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Change "growing write buffer": gives each Raft log a small write buffer, and a larger one only while it writes a
+ * Ratis patch "growing write buffer": gives each Raft log a small write buffer, and a larger one only while it writes a
  * larger entry. Ratis would give each log a direct buffer for the maximum entry size, which is 25 MB per shard.
  *
  * <p>Only the log writer thread uses the buffer, so only that thread can replace it. Ratis has no callback before a

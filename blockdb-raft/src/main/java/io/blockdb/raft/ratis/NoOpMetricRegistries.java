@@ -14,7 +14,7 @@ import org.apache.ratis.metrics.Timekeeper;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * Change "no metrics": discards all of Ratis's metrics. BlockDB never reads them, and Ratis would update a dozen
+ * Ratis patch "no metrics": discards all of Ratis's metrics. BlockDB never reads them, and Ratis would update a dozen
  * histograms for each entry.
  */
 public final class NoOpMetricRegistries extends MetricRegistries {

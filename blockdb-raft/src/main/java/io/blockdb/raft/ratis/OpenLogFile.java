@@ -36,8 +36,8 @@ public final class OpenLogFile {
     private OpenLogFile() {}
 
     /**
-     * Change "eviction ends first": stops the cache eviction thread of a log that is about to be closed. Ratis would
-     * join that thread while holding a lock that the thread is waiting for, and deadlock.
+     * Ratis patch "eviction ends first": stops the cache eviction thread of a log that is about to be closed. Ratis
+     * would join that thread while holding a lock that the thread is waiting for, and deadlock.
      */
     public static void prepareClosing(RaftLog log) {
         try {
@@ -73,8 +73,8 @@ public final class OpenLogFile {
     }
 
     /**
-     * Change "close a file early": rolls over to a new segment if the open one has an entry at or before {@code index},
-     * so that the entry can be purged.
+     * Ratis patch "close a file early": rolls over to a new segment if the open one has an entry at or before
+     * {@code index}, so that the entry can be purged.
      */
     public static void close(RaftLog log, long index) throws IOException {
         SegmentedRaftLog files = (SegmentedRaftLog) log;

@@ -122,9 +122,10 @@ public final class PatchedRpc implements RpcType {
     }
 
     /**
-     * Change "durable vote": syncs the term and vote if {@code message} is a vote request other than a pre-vote. Runs
-     * before this member responds to a candidate, and before it requests votes itself. Ratis stores both by renaming a
-     * file without syncing the directory, so after a power failure the member could vote twice in one term.
+     * Ratis patch "durable vote": syncs the term and vote if {@code message} is a vote request other than a pre-vote.
+     * Runs before this member responds to a candidate, and before it requests votes itself. Ratis stores the term and
+     * vote by renaming a file without syncing the directory, so after a power failure the member could vote twice in
+     * one term.
      */
     private static void syncVote(RaftServer server, @Nullable Object message) throws IOException {
         if (message instanceof RequestVoteRequestProto vote && !vote.getPreVote()) {

@@ -30,8 +30,8 @@ import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A gRPC interceptor that rejects or delays incoming Raft messages before they reach Ratis: those for another peer ID,
- * for an inactive group or for a hung disk, and stale InstallSnapshot requests.
+ * A gRPC interceptor that rejects or delays incoming Raft messages before they reach Ratis. It rejects messages for
+ * another peer ID or an inactive group, and stale InstallSnapshot requests. It delays messages while the disk hangs.
  */
 public final class RaftCallFilter implements ServerInterceptor {
     /** The call ID of an AppendEntries request whose sender needs a response only on failure. */
@@ -122,9 +122,9 @@ public final class RaftCallFilter implements ServerInterceptor {
     }
 
     /**
-     * Change "no outdated members": returns whether an InstallSnapshot request is from an earlier term, or its sender
-     * has since sent a newer configuration. Ratis would adopt the request's configuration, even if it rejects the
-     * sender.
+     * Ratis patch "no outdated members": returns whether an InstallSnapshot request is from an earlier term, or its
+     * sender has since sent a newer configuration. Ratis would adopt the request's configuration, even if it rejects
+     * the sender.
      */
     private boolean isOutdated(RaftGroupId group, InstallSnapshotRequestProto request) {
         RaftServer.Division division = host.activeDivision(group);
@@ -173,8 +173,8 @@ public final class RaftCallFilter implements ServerInterceptor {
             RaftRpcRequestProto header = header(message);
             ByteString receiver = header.getReplyId();
             if (!receiver.equals(self)) {
-                // Change "named receiver": reject a message for another peer ID. Ratis checks only the group, so a
-                // server at a lost member's address would vote for both of them.
+                // Ratis patch "named receiver": reject a message for another peer ID. Ratis checks only the group, so a
+                // server at a lost member's address would vote both for itself and in that member's name.
                 reject(RaftPort.STRANGER, "it is " + self.toStringUtf8() + ", not " + receiver.toStringUtf8());
                 return;
             }
@@ -185,8 +185,8 @@ public final class RaftCallFilter implements ServerInterceptor {
                 super.onMessage(message);
                 releaseEntries(message);
             } else if (isOutdated(group, install) || !installing.add(group)) {
-                // Change "one request to fetch": allow one InstallSnapshot request per group at a time. Ratis writes
-                // the request's configuration without a lock, through a single temporary file.
+                // Ratis patch "one request to fetch": allow one InstallSnapshot request per group at a time. Ratis
+                // writes the request's configuration without a lock, through a single temporary file.
                 reject(Status.UNAVAILABLE, "this request to fetch blocks is outdated, or another one is being handled");
             } else {
                 try {
@@ -198,8 +198,8 @@ public final class RaftCallFilter implements ServerInterceptor {
         }
 
         /**
-         * Change "released request": drops the entries from the last request, which Ratis retains until the next one
-         * only for log messages. A follower would otherwise keep one large entry per shard in memory.
+         * Ratis patch "released request": drops the entries from the last request. Ratis retains that request until the
+         * next one arrives, only for log messages. A follower would otherwise keep one large entry per shard in memory.
          */
         private void releaseEntries(Q message) {
             if (message instanceof AppendEntriesRequestProto append && append.getSerializedSize() > KEPT_BYTES_MAX) {
@@ -218,9 +218,9 @@ public final class RaftCallFilter implements ServerInterceptor {
         }
 
         /**
-         * Change "wait outside Ratis": returns whether to pass a message to Ratis. While the disk hangs, a call with
-         * its own thread blocks here, because inside Ratis it would hold locks and memory. A call on the network thread
-         * is rejected if Ratis might have to sync a new term.
+         * Ratis patch "wait outside Ratis": returns whether to pass a message to Ratis. While the disk hangs, a call
+         * with its own thread blocks here, because inside Ratis it would hold locks and memory. A call on the network
+         * thread must not block, so it is rejected if Ratis might have to sync a new term.
          */
         private boolean admit(RaftGroupId group, Q message) {
             if (onNetworkThread) {

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Change "torn entry": truncates a torn write at the end of a Raft log segment. The entry was never acknowledged as
- * durable, but Ratis does not open a log that ends with it.
+ * Ratis patch "torn entry": truncates a torn write at the end of a Raft log segment. The entry was never acknowledged
+ * as durable, but Ratis does not open a log that ends with it.
  *
  * <p>An entry consists of its length as a varint, its bytes, and a CRC32C of both. Zeros follow the last entry. If a
  * valid entry follows the invalid one, the log is corrupt, and nothing is truncated.

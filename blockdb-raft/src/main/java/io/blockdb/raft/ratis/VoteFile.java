@@ -12,9 +12,9 @@ import org.apache.ratis.server.RaftServer;
 /**
  * Makes the file {@code raft-meta}, in which Ratis stores the current term and vote, durable.
  *
- * <p>Change "vote after a failed write": if a write of that file fails, as on a full disk, Ratis leaves it empty. Ratis
- * then continues with the term in memory, and does not retry. This class therefore keeps a copy from startup on, and
- * updates it before each message that depends on the term or vote.
+ * <p>Ratis patch "vote after a failed write": if a write of that file fails, as on a full disk, Ratis leaves it empty.
+ * Ratis then continues with the term in memory, and does not retry. This class therefore keeps a copy from startup on,
+ * and updates it before each message that depends on the term or vote.
  */
 public final class VoteFile {
     private static final String NAME = "current/raft-meta";

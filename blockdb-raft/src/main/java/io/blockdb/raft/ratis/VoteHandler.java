@@ -43,9 +43,9 @@ final class VoteHandler {
     }
 
     /**
-     * Change "pre-vote keeps the timer": handles a pre-vote without resetting the election timer. Ratis resets the
-     * timer when it grants a pre-vote. A candidate that cannot win keeps retrying, so the member that could win would
-     * never time out.
+     * Ratis patch "pre-vote keeps the timer": handles a pre-vote without resetting the election timer. Ratis resets the
+     * timer when it grants a pre-vote. A candidate that cannot win keeps requesting pre-votes, so the member that could
+     * win would never time out and stand for election.
      */
     private static RequestVoteReplyProto preVote(RaftServer.Division division, RequestVoteRequestProto request)
             throws IOException {
@@ -64,9 +64,9 @@ final class VoteHandler {
     }
 
     /**
-     * Change "vote for an unknown member": grants a vote to a candidate outside the voter's configuration, and returns
-     * whether it did. Ratis rejects such a candidate, but the voter may have missed its addition, and no other
-     * candidate may have its entries. In Raft, only the term and the log decide a vote.
+     * Ratis patch "vote for an unknown member": grants a vote to a candidate outside the voter's configuration, and
+     * returns whether it did. Ratis rejects such a candidate. But the voter may have missed the candidate's addition,
+     * and the candidate may be the only one with the newest entries. In Raft, only the term and the log decide a vote.
      *
      * <p>This method is stricter: the candidate's term and log must both be newer than the voter's. The voter therefore
      * has not voted in that term, and never votes for a removed member whose log is only a prefix of the voter's.

@@ -1,7 +1,7 @@
 /**
  * Patches Apache Ratis by subclassing, proxies and reflection, mainly so that it keeps Raft's rules under power
  * failures, failed writes and races. {@code ArchitectureTest} confines other packages to Ratis's public API, and
- * {@link RatisVersion} pins the version. Each patch is marked in a comment as Change "name", and
+ * {@link RatisVersion} pins the version. Each patch is marked in a comment as <i>Ratis patch "name"</i>, and
  * {@code docs/internals/decisions/ratis.md} lists all names with their tests.
  *
  * <p>{@link PatchedRpc} installs most patches: it wraps the gRPC transport in both directions, and creates the

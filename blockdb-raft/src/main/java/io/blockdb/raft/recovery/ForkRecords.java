@@ -64,7 +64,7 @@ public final class ForkRecords {
     }
 
     /**
-     * Appends, to a reason for not serving, the number of entries that only this server's side of the fork has. Returns
+     * Extends a reason for not serving with the number of entries that only this server's side of the fork has. Returns
      * the reason unchanged if it is empty, or there are no such entries.
      */
     public String explain(String reason) {

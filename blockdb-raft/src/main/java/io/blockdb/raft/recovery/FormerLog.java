@@ -31,12 +31,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A replica's Raft log from before {@code cluster recover}. It may contain acknowledged writes that the ledger lacks,
- * because a member learns of a commit only after it has stored the entry.
+ * A replica's Raft log from before {@code cluster recover}. The log may contain acknowledged writes that the ledger
+ * lacks, because a member learns of a commit only after it has stored the entry.
  *
- * <p>Only one surviving server replays its log: the one with the most up-to-date log, which would win a Raft election.
- * The other logs may end with entries that were never committed, and the other ledgers contain nothing that this log
- * lacks.
+ * <p>Only one surviving server replays its log: the server with the most up-to-date log, which would win a Raft
+ * election. The other logs may end with entries that were never committed, and the other ledgers contain nothing that
+ * the replayed log lacks.
  *
  * <p>Threading: only one thread may call {@link #replay}. {@link #end} is thread-safe.
  */

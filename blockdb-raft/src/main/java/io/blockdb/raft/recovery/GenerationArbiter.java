@@ -17,15 +17,16 @@ import org.jspecify.annotations.Nullable;
  *   <li>If both have some, neither serves until the operator chooses.
  * </ul>
  *
- * <p>The loser first pauses, and stops permanently only if a second comparison has the same result. A write that races
- * with the first comparison therefore stops both sides.
+ * <p>The loser first pauses, and stops permanently only if a second comparison has the same result. The second
+ * comparison thus sees any write that the loser committed during the first.
  *
  * <p>Threading: thread-safe. No method does I/O.
  */
 public final class GenerationArbiter {
     /**
-     * After how many winning comparisons the winner reports its win to the losing generation. The loser may run an
-     * older release, or be unable to connect to the winner and compare the ledgers itself.
+     * How many comparisons of the ledgers this generation must win before it reports the win to the losing generation.
+     * The loser normally finds its defeat by itself. But it may run an older release, or be unable to connect to the
+     * winner.
      */
     static final int WINS_TO_TELL = 10;
 
@@ -73,8 +74,8 @@ public final class GenerationArbiter {
     }
 
     /**
-     * Merges the verdicts from another server's report. Verdicts from the same generation are adopted, and a rival's
-     * verdict is inverted.
+     * Merges the verdicts from another server's report. Verdicts of a server in the same generation are adopted. A
+     * rival generation's verdict against this one is inverted, so that its win becomes a loss.
      */
     public synchronized void hear(GenerationReport other) {
         if (other.generation() == generation) {

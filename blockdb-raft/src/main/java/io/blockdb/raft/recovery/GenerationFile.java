@@ -55,8 +55,8 @@ public record GenerationFile(long generation, List<Rival> rivals) {
     }
 
     /**
-     * Returns a copy in which the operator has chosen this generation over each rival that pauses it. Returns null if
-     * this generation is not paused, or has already lost.
+     * Returns a copy in which the operator has chosen this generation over each rival generation for which this one is
+     * paused. Returns null if this generation is not paused, or has already lost.
      */
     public @Nullable GenerationFile chosen() {
         List<Rival> decided = rivals.stream()

@@ -39,8 +39,9 @@ public final class PeerVersions {
     private final Path file;
 
     /**
-     * Whether a server is upgraded, keyed by its Raft peer ID, and whether it skips deleted keys, keyed by that ID with
-     * the suffix. Unknown servers are absent.
+     * What each server is known to support. Under its Raft peer ID: whether it evaluates write conditions by the
+     * current rules. Under that ID followed by {@link #SKIPS_DELETED_KEYS}: whether it skips deleted keys. Unknown
+     * servers are absent.
      */
     private final Map<String, Boolean> upgraded = new ConcurrentHashMap<>();
 

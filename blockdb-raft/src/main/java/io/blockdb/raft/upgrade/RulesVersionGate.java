@@ -30,8 +30,8 @@ import org.apache.ratis.protocol.RaftPeerId;
  * {@link Batch#byFormerRules by the former rules}, in which conditions see neither erasures nor permissions.
  *
  * <p>Release 0.3.0 has the current rules, but {@link Batch#countingDeletedKeys counts the deleted keys} of a range
- * against the limit on conditions. A batch is exempted from that only if it has many deleted keys and all members are
- * newer. A cluster without such batches can therefore still downgrade to 0.3.0.
+ * against the limit on conditions. Newer releases count them too, unless the batch has many deleted keys and all
+ * members are newer than 0.3.0. A cluster without such batches can therefore still downgrade to 0.3.0.
  *
  * <p>The gate only keeps older members running, and determinism does not depend on it. Each batch states its rules, and
  * an older member stops at a batch that it cannot decode ({@link ProposalCodec}).

@@ -30,7 +30,7 @@ public record ClusterHealth(List<Problem> problems, boolean available, int losse
 
     /**
      * Returns this health with a problem added for a member that does not serve, unless an existing problem explains
-     * that. Such a member's replicas may look healthy.
+     * that. The problem must be added separately, because such a member's replicas may look healthy.
      */
     public ClusterHealth withUnready(String member, String reason) {
         // Without a leader no member serves, so a problem of any member is enough explanation.

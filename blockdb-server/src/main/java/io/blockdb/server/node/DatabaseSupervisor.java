@@ -333,8 +333,8 @@ final class DatabaseSupervisor {
     }
 
     /**
-     * Closes a database that no longer accepts writes. A failure is only logged, because closing may repeat the
-     * original one.
+     * Closes a database that no longer accepts writes. A failure to close is only logged, because it may just repeat
+     * the original write failure.
      */
     private void closeFailed(@Nullable BlockDb current, String why) {
         if (current == null) {

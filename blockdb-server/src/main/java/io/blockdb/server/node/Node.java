@@ -117,7 +117,8 @@ public interface Node extends Replica, AutoCloseable {
 
     /**
      * Records that a retired signing key was compromised ({@link BlockDb#reportStolenKey}). Returns whether the report
-     * is already a ledger entry; otherwise it is stored on disk, and is in effect nevertheless.
+     * is already a ledger entry. If not, the report is stored in a file until it can be written, and is in effect
+     * nevertheless.
      */
     boolean reportStolenKey(String keyId, @Nullable Checkpoint kept, String author) throws IOException;
 

@@ -144,8 +144,8 @@ public final class NodeShards {
     }
 
     /**
-     * Returns this server's replicas, even while it waits for a quorum or has been removed, or null unless they are
-     * open.
+     * Returns this server's replicas, or null if they are not open. They are returned even while the server waits for a
+     * quorum, or after it was removed.
      */
     @Nullable
     ShardedMember running() {

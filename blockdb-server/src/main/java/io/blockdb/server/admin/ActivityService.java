@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ActivityService {
     /**
-     * The maximum number of blocks that are searched for recent writes. A limit is needed because the caller may be
-     * unable to see most entries.
+     * The maximum number of blocks that are searched for recent writes. Without a limit, a caller who may see few
+     * entries could cause a scan of the whole ledger.
      */
     private static final int BLOCKS_MAX = 256;
 

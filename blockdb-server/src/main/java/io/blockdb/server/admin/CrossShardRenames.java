@@ -20,10 +20,10 @@ import java.util.Set;
 
 /**
  * Finds keys in other shards that may hold a copy of an erased value, because the Redis command {@code RENAME} has
- * moved the value to or from them. The storage engine cannot find these, because it sees only its own ledger.
+ * moved the value to or from them. The storage engine cannot find these keys, because it sees only its own ledger.
  *
  * <p>A cross-shard rename is a put and a delete in one transaction, so both appear in that transaction's receipt
- * bundle. A bundle has no values, so each key found is only a candidate.
+ * bundle. A bundle has no values to compare, so each key found is only a candidate.
  *
  * <p>Threading: thread-safe.
  */

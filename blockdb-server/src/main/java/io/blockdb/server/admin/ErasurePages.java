@@ -20,8 +20,8 @@ final class ErasurePages {
         try {
             return replica.erasurePage(pendingOnly, pendingFrom, from, countMax);
         } catch (NotServedException unknownCall) {
-            // Fall back to the older call. If the member does not serve the shard at all, that throws the same
-            // exception.
+            // The member may be of release 0.3.0, so fall back to the older call. If the member does not serve the
+            // shard at all, the older call throws NotServedException too.
             Reporter.Erasures found = replica.erasures(pendingOnly && pendingFrom == Long.MAX_VALUE, from - 1);
             return toPage(found, pendingOnly, pendingFrom, countMax);
         }

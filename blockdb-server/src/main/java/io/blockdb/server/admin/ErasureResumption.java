@@ -62,8 +62,8 @@ final class ErasureResumption {
                     all.add(sentence + " (shard " + shard + ")");
                 }
             } catch (NotServedException e) {
-                // Members of release 0.4.0 reject this call as unknown. Erasure is not paused in a shard that only they
-                // hold, so skip that shard.
+                // Members of release 0.4.0 reject this call as unknown. If only such members hold a shard, its erasure
+                // is not paused, so skip the shard.
                 if (!ReleasedTexts.saysUnknownCall(e, "WaitingErasure.resume")) {
                     throw e;
                 }

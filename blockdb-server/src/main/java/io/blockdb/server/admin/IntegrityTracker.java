@@ -77,8 +77,8 @@ final class IntegrityTracker {
                 .thenComparingLong(IntegrityStatus::micros);
 
         /**
-         * Returns whether this is the successful result of a background verification, which checks less than a
-         * requested one. It is recognised by its end time, because members of all releases send both times.
+         * Returns whether this status comes from a successful background verification (scrub), which checks less than a
+         * requested verification. The test compares the two end times, because members of all releases send both.
          */
         boolean isPartial(Scrub scrub) {
             return verified && micros == scrub.finishedAt();
@@ -99,8 +99,8 @@ final class IntegrityTracker {
         }
 
         /**
-         * Returns this status of a requested verification, or that of the background verification if it ended later. A
-         * background verification checks less, so it never clears a finding of corruption.
+         * Returns the later of this status, which comes from a requested verification, and the result of a background
+         * verification (scrub). A scrub checks less, so its success never overrides a finding of corruption.
          */
         IntegrityStatus orLater(Scrub scrub) {
             boolean intact = scrub.failures().isEmpty();

@@ -144,7 +144,8 @@ public final class MaintenanceService {
 
         /**
          * Adds warnings about copies of an erased value that a single ledger cannot detect, such as those in other
-         * shards or on other members. The server's warnings about continuous backups replace the engine's.
+         * shards or on other members. The storage engine's warnings about continuous backups are replaced with the
+         * server's own.
          *
          * @param from a lower bound on the sequence numbers of the erased values
          */
@@ -214,8 +215,8 @@ public final class MaintenanceService {
         }
 
         /**
-         * Writes a snapshot backup. Without shards, this works without a quorum, but if there is a leader, the caller's
-         * admin role is confirmed with it.
+         * Writes a snapshot backup. Without shards, this also works without a quorum. The caller's admin role is
+         * therefore confirmed with the leader only if there is one.
          */
         @Override
         public BackupReport backup(Path name, BackupOptions options, CopyProgress progress) throws IOException {

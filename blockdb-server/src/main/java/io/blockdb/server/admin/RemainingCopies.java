@@ -30,9 +30,9 @@ import java.util.concurrent.TimeUnit;
  */
 final class RemainingCopies {
     /**
-     * The prefix of both messages between members. In a request, it is followed by the shard, a space, and the
-     * timestamp of the value's block. In a response, it is followed by one line per copy, which begins with the kind of
-     * copy. Older releases fail to parse the request.
+     * The prefix of the request and of the response that members exchange about remaining copies. In a request, it is
+     * followed by the shard, a space, and the timestamp of the value's block. In a response, it is followed by one line
+     * per copy, which begins with the kind of copy. Older releases fail to parse the request.
      */
     private static final String TOPIC = "remaining-copies?";
 
@@ -131,8 +131,8 @@ final class RemainingCopies {
         try {
             return node.ledger(shard).database().copiesOf(0).quarantined();
         } catch (UnavailableException notHeld) {
-            // An abandoned history is moved to shard 0's quarantine, together with all shards that the member had at
-            // that time.
+            // This member no longer has the shard. Look in shard 0's quarantine, because an abandoned history is moved
+            // there together with all shards that the member had at that time.
             return node.database().copiesOf(0).quarantined();
         }
     }

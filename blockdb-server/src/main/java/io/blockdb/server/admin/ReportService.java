@@ -80,8 +80,8 @@ public final class ReportService {
     public record VerificationResult(VerifyReport total, List<ShardReport> shards) {}
 
     /**
-     * The status of the background tasks (duties) of this server, and of one replica of each shard that it does not
-     * hold.
+     * The status of the background tasks (duties) of this server. For each shard that this server does not hold, it
+     * also has the tasks of one other replica.
      *
      * @param warnings a sentence for each shard that has reported its statistics, but not its background tasks
      */
@@ -255,8 +255,8 @@ public final class ReportService {
     }
 
     private ShardReport verify(int shard, Reporter.Scope scope) throws IOException {
-        // Verify a failed local replica directly. Normal routing would avoid it, and a healthy replica elsewhere would
-        // hide its corruption.
+        // If the local replica has failed, verify it directly. Normal routing would choose a healthy replica elsewhere,
+        // and so miss the local corruption.
         NodeStatus own = node.ledger(shard).status();
         return own.readable() && !own.ready()
                 ? local(shard).verify(scope)
@@ -287,8 +287,8 @@ public final class ReportService {
             throw new IllegalArgumentException("the cursor belongs to another list: start again without a cursor");
         }
         int remaining = limit;
-        // Continue only when a shard is exhausted. If a shard cuts its page short because of its size in bytes, this
-        // page ends too.
+        // Go on to the next shard only when this one is exhausted. If a shard ends its page early because of the byte
+        // limit, the combined page ends too.
         do {
             int shard = next.shard();
             long from = next.from();

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a response body asynchronously, one chunk at a time, and closes the connection if the client reads too slowly.
- * Pending responses use memory that all clients share, and the idle timeout does not protect it, because every byte
- * resets that timeout.
+ * A slow client would otherwise hold on to memory that all clients share. The idle timeout cannot prevent that, because
+ * every byte resets it.
  *
  * <p>Threading: may be used by any thread, but by only one at a time.
  */
@@ -90,8 +90,8 @@ final class ChunkedResponseWriter extends IteratingCallback {
     }
 
     /**
-     * Marks the response as finished, and cancels the scheduled progress check, which would keep the response in memory
-     * until it runs.
+     * Marks the response as finished, and cancels the scheduled progress check. Until it ran, that check would keep the
+     * response in memory.
      */
     private void end() {
         finished.complete(null);

@@ -11,10 +11,10 @@ import org.eclipse.jetty.io.EndPoint;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces the CORS policy and prevents cross-site request forgery. Unless {@code server.cors_origins} lists its
- * origin, a web page has only the permissions of an API token that the page itself sends. Otherwise any page could use
- * the passwords and certificates that the browser adds to requests, and would have all permissions if authentication is
- * off.
+ * Enforces the CORS policy and prevents cross-site request forgery. A web page whose origin is not listed in
+ * {@code server.cors_origins} has only the permissions of an API token that the page itself sends. Without this rule,
+ * any page could use the passwords and certificates that the browser adds to requests, and would have all permissions
+ * if authentication is off.
  *
  * <p>A browser sends a preflight request before a non-simple request. But it sends a simple POST at once, and only
  * hides the response from the page. The server must therefore reject cross-origin writes itself. Reads are harmless as
@@ -66,7 +66,7 @@ final class CorsPolicy {
     }
 
     /**
-     * Checks that the web page that sent a request, if it has another origin, is allowed to send that request.
+     * Rejects a cross-origin request that the sending web page is not allowed to make.
      *
      * @param stream whether the response is a change stream, which occupies a connection while it is open
      * @throws ForbiddenException if the page may not send the request

@@ -66,7 +66,8 @@ public final class FeedConnectionLimiter {
                     return super.handle(request, response, callback);
                 }
                 HttpProblem problem = tryAcquirePermit(request);
-                // A cross-origin page can read a rejection only with the CORS headers, which HttpRouter adds.
+                // Even a rejected request goes on to HttpRouter if it has an Origin header. Only HttpRouter adds the
+                // CORS headers, without which the page could not read the rejection.
                 if (problem == null || request.getHeaders().contains(HttpHeader.ORIGIN)) {
                     openings.execute(() -> open(request, response, callback));
                 } else {
@@ -127,9 +128,9 @@ public final class FeedConnectionLimiter {
     }
 
     /**
-     * Counts a rejected change stream, and closes its connection after the response. The connection counts against the
-     * connection limit, and Jetty would wait for the client to close it, which a client with this many connections
-     * tends not to do.
+     * Counts a rejected change stream, and closes its connection after the response. Jetty would wait for the client to
+     * close it, and a client with this many connections often does not. The connection would then go on counting
+     * against the connection limit.
      */
     private void countRefusal(Request request) {
         refused.increment();

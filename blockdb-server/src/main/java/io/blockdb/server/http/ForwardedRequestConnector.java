@@ -26,8 +26,8 @@ import org.eclipse.jetty.util.BufferUtil;
 
 /**
  * An in-memory Jetty connector that serves HTTP requests forwarded by other cluster members. The forwarding member
- * fetches a long response in chunks (parts). The unsent remainder waits in the server, as it would for a slow client,
- * so it counts against the memory budget and is not copied.
+ * fetches a long response in chunks (parts). To the HTTP server, that member looks like a slow client: the unsent
+ * remainder is not copied, and stays counted against the memory budget.
  *
  * <p>Threading: thread-safe.
  */

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Hands a connection to the gRPC server if the client begins with the HTTP/2 connection preface (prior knowledge). An
- * offer to upgrade to HTTP/2 is ignored. The HTTP routes must stay on HTTP/1.1, because only there can a path contain
- * an arbitrary key.
+ * offer to upgrade to HTTP/2 is ignored. The HTTP routes must stay on HTTP/1.1, because only HTTP/1.1 connections
+ * support arbitrary keys in a path ({@link KeyPathConnectionFactory}).
  */
 final class GrpcConnectionFactory extends AbstractHTTP2ServerConnectionFactory implements ConnectionFactory.Upgrading {
     private static final int STREAMS_MAX = 1_000;

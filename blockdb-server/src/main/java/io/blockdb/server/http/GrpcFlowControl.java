@@ -13,8 +13,8 @@ import org.eclipse.jetty.http2.frames.WindowUpdateFrame;
 
 /**
  * An HTTP/2 flow-control strategy that applies an increase of the client's window only after the server has
- * acknowledged the client's SETTINGS frame. Jetty would send queued data before the acknowledgement. The gRPC library
- * for Python and C++ enforces the old window until then, and would fail the call.
+ * acknowledged the client's SETTINGS frame. Jetty would use the larger window at once. But the gRPC library for Python
+ * and C++ enforces the old window until it receives the acknowledgement, and would fail the call.
  *
  * <p>Threading: thread-safe.
  */

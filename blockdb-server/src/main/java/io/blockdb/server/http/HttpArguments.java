@@ -67,9 +67,9 @@ public final class HttpArguments {
     }
 
     /**
-     * Restores adjacent slashes that a proxy has merged in a base64 key. Clients cannot use the URL-safe alphabet in a
-     * path, because release 0.3.0 rejects it. They instead repeat the key in the query parameter {@code _key}, which
-     * 0.3.0 ignores.
+     * Restores adjacent slashes that a proxy has merged in a base64 key. Clients cannot avoid slashes by using the
+     * URL-safe alphabet, because a server of release 0.3.0 rejects it in a path. They instead repeat the key in the
+     * query parameter {@code _key}, which 0.3.0 ignores.
      *
      * @param copy the value of {@code _key}, or null. It is used only if merging its slashes gives the key in the path
      */

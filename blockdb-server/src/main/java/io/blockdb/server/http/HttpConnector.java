@@ -44,8 +44,9 @@ final class HttpConnector extends ServerConnector {
     }
 
     /**
-     * Starts a graceful shutdown, and repeats it until all connections are closed. Jetty shortens the connections' idle
-     * timeouts only once, so a connection accepted at that very moment would delay the shutdown.
+     * Starts a graceful shutdown, and repeats it until all connections are closed. Each call shortens the idle timeouts
+     * only of the connections that Jetty knows at that moment. Without the repetition, a connection that is just being
+     * accepted would delay the shutdown.
      */
     @Override
     public CompletableFuture<Void> shutdown() {

@@ -36,8 +36,8 @@ public final class HttpForwarder {
     public static final String HEIGHT = "X-BlockDB-Height";
 
     /**
-     * The response header with the number of warnings about recording gaps. A read sends it because its body, such as a
-     * raw value, may be unable to carry the warnings.
+     * The response header with the number of warnings about recording gaps. A header is needed because some response
+     * bodies, such as a raw value, cannot carry the warnings.
      */
     public static final String BREAKS = "X-BlockDB-Breaks";
 
@@ -126,7 +126,8 @@ public final class HttpForwarder {
 
     /**
      * Forwards a GET, or a POST whose body has been read, to a member with a replica of the shard. The call is
-     * asynchronous: if HTTP threads waited, two members that forward to each other could deadlock.
+     * asynchronous: if it blocked an HTTP thread, two members that forward to each other could run out of threads and
+     * deadlock.
      */
     public CompletableFuture<Answer> passOn(Context ctx, int shard) throws IOException {
         boolean readOnly = !ctx.method().equals(HandlerType.POST);
@@ -163,8 +164,8 @@ public final class HttpForwarder {
                 try (MemoryBudget.Account account = memory.forRequest()) {
                     fetchRest(holder, line.substring(ForwardedRequestConnector.REST.length()), body, account);
                 } catch (IOException e) {
-                    // The request has already been executed. Any other exception would allow a retry to execute it
-                    // again.
+                    // The other member has already executed the request. Report an unknown outcome, because any other
+                    // exception would allow a retry to execute it again.
                     throw new OutcomeUnknownException(
                             "the response from another member was interrupted: " + e.getMessage(), e);
                 }

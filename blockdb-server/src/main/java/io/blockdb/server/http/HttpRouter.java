@@ -135,8 +135,8 @@ public final class HttpRouter {
         if (ctx.path().equals("/health") || ctx.path().startsWith("/health/")) {
             return; // Health checks bypass the limits, so that they work on an overloaded server.
         }
-        // The forwarding member has already counted a forwarded request against its client's address. Use the request
-        // id in place of the address here.
+        // The forwarding member has already counted a forwarded request against its client's address. To avoid counting
+        // it twice, use the request id in place of the address here.
         String address = HttpForwarder.principal(ctx) != null
                 ? RequestIds.of(ctx)
                 : ClientAddressGroups.of(ClientAddress.of(JettyAccess.request(ctx)));
@@ -171,7 +171,8 @@ public final class HttpRouter {
 
     /**
      * Rejects a gRPC call that arrived over HTTP/1.1. The cause goes in the {@code grpc-message} header, because gRPC
-     * clients hide the body of an error. Some also hide the headers of a 404, so the cause is logged once too.
+     * clients hide the body of an error. Some clients also hide the headers of a 404, so the first such call is logged
+     * too.
      */
     private void refuseGrpc(Context ctx) {
         String cause =
@@ -192,8 +193,9 @@ public final class HttpRouter {
     }
 
     /**
-     * Releases a request's concurrency permit and its memory, except that of the response. Called when the response is
-     * ready, or when the request becomes a change stream, which has its own limits. Idempotent.
+     * Releases a request's concurrency permit and its memory reservations, except the reservation for the response.
+     * Called when the response is ready, or when the request becomes a change stream, which has its own limits.
+     * Idempotent.
      */
     public static void release(Context ctx) {
         Runnable release = ctx.attribute(RELEASE_ATTRIBUTE);

@@ -39,8 +39,8 @@ final class KeyPath {
         }
         int query = target.indexOf('?', from);
         int to = query < 0 ? target.length() : query;
-        // Jetty decodes the request line as UTF-8, and substitutes U+FFFD for invalid bytes. That would name a
-        // different key, so replace it with an invalid byte, which the route rejects.
+        // Jetty decodes the request line as UTF-8, and substitutes U+FFFD for invalid bytes. The path would then name a
+        // different key. So turn U+FFFD back into an invalid byte, which the route rejects.
         byte[] raw = target.substring(from, to).replace("\uFFFD", "%FF").getBytes(StandardCharsets.UTF_8);
         return target.substring(0, from)
                 + MARK

@@ -21,8 +21,8 @@ import org.eclipse.jetty.util.BufferUtil;
  * decides: a TLS handshake begins with 22, and an HTTP request with a letter. Jetty's own detector is not used, because
  * it keeps a buffer for every idle connection.
  *
- * <p>Only health probes are served without TLS. Kubernetes probes cannot present a client certificate, and the
- * container image has no small program that speaks TLS.
+ * <p>Only health probes are served without TLS. They need this exception because Kubernetes probes cannot present a
+ * client certificate, and the container image has no small program that speaks TLS.
  */
 final class PlainTextRefusal extends AbstractConnectionFactory {
     private static final Set<String> PROBES = Set.of("/health/live", "/health/ready", "/health/readable");

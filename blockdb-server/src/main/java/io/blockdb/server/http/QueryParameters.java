@@ -128,8 +128,9 @@ public final class QueryParameters {
     /**
      * Rejects a query string with an unknown or repeated parameter. Only {@code tables} may be repeated.
      *
-     * <p>Names that begin with an underscore are not checked, because clients add such parameters to bypass caches. Nor
-     * is the single sign-on redirect to the console, whose parameters the identity provider chooses.
+     * <p>Names that begin with an underscore are not checked, because clients add such parameters to bypass caches. The
+     * single sign-on redirect to the console is not checked at all, because the identity provider chooses its
+     * parameters.
      *
      * @param route the path template of the matched route
      * @throws HttpProblem if the query is rejected

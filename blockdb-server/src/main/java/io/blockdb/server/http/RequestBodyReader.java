@@ -142,8 +142,8 @@ public final class RequestBodyReader {
     }
 
     /**
-     * Returns whether the body had to be awaited after the headers arrived. Such a request no longer has the server's
-     * request timeout, so its handler must apply one itself.
+     * Returns whether the body was read asynchronously, because it had not arrived together with the headers. The
+     * server's request timeout is disabled for such a request, so its handler must apply a timeout itself.
      */
     public static boolean cameLate(Context ctx) {
         return ctx.attribute(LATE) != null;
@@ -151,7 +151,7 @@ public final class RequestBodyReader {
 
     private static void checkType(Context ctx) {
         String type = ctx.contentType();
-        // curl -d '' declares even an empty body to be a form.
+        // Ignore the type of an empty body: curl -d '' declares even that to be a form.
         if (type != null && isSent(ctx) && !isJson(type)) {
             throw new HttpProblem(
                     HttpProblem.Kind.UNSUPPORTED_MEDIA_TYPE,
@@ -174,7 +174,7 @@ public final class RequestBodyReader {
         }
     }
 
-    /** Whether a request has a non-empty body. */
+    /** Returns whether a request announces a body, by a positive length or a {@code Transfer-Encoding} header. */
     static boolean isSent(Context ctx) {
         return JettyAccess.request(ctx).getLength() > 0 || ctx.header("Transfer-Encoding") != null;
     }
@@ -283,8 +283,8 @@ public final class RequestBodyReader {
     }
 
     /**
-     * Returns the executor for request handlers, which may block. A handler must not run on the thread that completes a
-     * request's future, because other requests wait for that thread.
+     * Returns the executor for request handlers, which may block. A handler must not run on whichever thread completes
+     * a request's future, because that thread also serves other requests.
      */
     static Executor threads(Context ctx) {
         Request request = JettyAccess.request(ctx);

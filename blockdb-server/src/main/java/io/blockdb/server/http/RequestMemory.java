@@ -26,12 +26,15 @@ public final class RequestMemory {
     private static final int SMALL_TARGET = 512;
 
     /**
-     * The memory reserved per byte of body. A body exists as received, as strings, and as the bytes decoded from those
-     * strings.
+     * The bytes of memory to reserve per byte of a request body. The body is in memory several times: as received, as
+     * strings, and as the bytes decoded from those strings.
      */
     private static final int BODY_COPIES = 4;
 
-    /** The memory reserved per byte of a value that is read. A value exists both as stored and as text. */
+    /**
+     * The bytes of memory to reserve per byte of a value that is read. The value is in memory twice: as stored, and as
+     * text.
+     */
     private static final int VALUE_COPIES = 2;
 
     private static final Pattern POSTED_READ =
@@ -87,8 +90,8 @@ public final class RequestMemory {
 
     /**
      * Records that the request has modified the database. Its response is then never rejected for lack of memory,
-     * because that would make the client repeat the write. The response takes over the body's reservation, and is sent
-     * even if that is too small.
+     * because the client would repeat the write. The response takes over the memory reserved for the request body, and
+     * is sent even if it needs more.
      */
     public void markWritten() {
         written = true;

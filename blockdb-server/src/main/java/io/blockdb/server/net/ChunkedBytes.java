@@ -10,8 +10,8 @@ import java.util.Objects;
 
 /**
  * A growable byte buffer for a response or an event, stored as a list of small arrays (pieces). A single array of
- * several megabytes needs contiguous heap regions, and a small heap runs out of those after a few such arrays, even if
- * much of it is free.
+ * several megabytes would need contiguous heap regions. After a few such arrays, a small heap has no contiguous regions
+ * left, even if much of it is free.
  *
  * <p>Threading: one thread writes the buffer, and afterwards any thread may read it.
  */

@@ -7,8 +7,8 @@ import org.eclipse.jetty.http2.api.Stream;
 import org.eclipse.jetty.http2.frames.HeadersFrame;
 
 /**
- * A protocol that runs over HTTP/2 on the HTTP server's port. It lets the HTTP server hand connections to gRPC without
- * depending on it.
+ * A protocol that runs over HTTP/2 on the HTTP server's port. Through this interface, the HTTP server hands connections
+ * to gRPC without depending on the gRPC package.
  */
 @FunctionalInterface
 public interface Http2Protocol {

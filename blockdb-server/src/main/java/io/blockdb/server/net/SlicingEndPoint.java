@@ -12,8 +12,8 @@ import org.eclipse.jetty.util.thread.Scheduler;
 
 /**
  * A Jetty socket endpoint that splits long writes into slices of 128 KiB. The JDK copies all bytes of a write to a
- * direct buffer, which each thread caches for its next write. A few dozen large responses would otherwise exhaust
- * direct memory.
+ * direct buffer, which each thread caches for its next write. Without slicing, a few dozen large responses would
+ * exhaust direct memory.
  */
 public class SlicingEndPoint extends SocketChannelEndPoint {
     private static final int SLICE = 128 << 10;

@@ -33,7 +33,7 @@ public final class HttpProblem extends RuntimeException {
         CONFLICT(409, "Conflict"),
         /** The value was erased. */
         ERASED(410, "Erased"),
-        /** The transaction has ended without a commit. */
+        /** The transaction is no longer open: it has already committed or been aborted. */
         TRANSACTION_ENDED(410, "TransactionEnded"),
         /** A condition in a header does not hold. */
         PRECONDITION_FAILED(412, "PreconditionFailed"),
@@ -128,7 +128,9 @@ public final class HttpProblem extends RuntimeException {
         return longer;
     }
 
-    /** Returns a copy whose message begins with the invalid part of the request, such as {@code batch 2}. */
+    /**
+     * Returns a copy whose message is prefixed with the name of the request's invalid part, such as {@code batch 2}.
+     */
     public HttpProblem in(String part) {
         HttpProblem located = new HttpProblem(kind, part + ": " + getMessage());
         located.extensionFields.putAll(extensionFields);

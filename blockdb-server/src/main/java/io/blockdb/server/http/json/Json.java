@@ -133,8 +133,9 @@ public final class Json {
     }
 
     /**
-     * Converts the warnings of a historical read to JSON fields. Recording gaps go in a separate field, {@code breaks},
-     * because released clients treat an empty search result with {@code warnings} as a failure.
+     * Converts the warnings of a historical read to JSON fields. Recording gaps go in a separate field, {@code breaks}.
+     * They cannot go in {@code warnings}, because released clients treat an empty search result with that field as a
+     * failure.
      */
     static Map<String, Object> fieldsOf(ReadNotes notes) {
         if (notes.isEmpty()) {

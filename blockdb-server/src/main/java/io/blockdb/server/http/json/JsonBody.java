@@ -65,7 +65,8 @@ public final class JsonBody {
                 if (value != null) {
                     fields.put(name, value);
                 } else if (name.equals("on_behalf_of")) {
-                    // Do not treat null as absent: a client that has lost its end user must not write without one.
+                    // Do not treat null as absent. A client that sends null by mistake must not get a write without an
+                    // end user.
                     throw HttpProblem.invalid("on_behalf_of must be a string");
                 }
             }

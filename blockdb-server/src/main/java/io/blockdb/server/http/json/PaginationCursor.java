@@ -15,8 +15,9 @@ import java.util.Base64;
  * the ledger is append-only.
  *
  * @param ledger the ledger's id in hex
- * @param height the height of the newest block when the first page was read, so that all pages show the same snapshot;
- *     -1 for a history. A list of erasures stores the shard here
+ * @param height the height of the newest block when the first page was read, so that all pages show the same snapshot.
+ *     It is 0 in a transaction and across several shards, and -1 for a history. A list of erasures stores the shard
+ *     here
  * @param sequence the sequence number to continue from. Scans and searches store their {@code ReadPoint.expiryCode}
  *     here
  * @param key the key or search position to continue from

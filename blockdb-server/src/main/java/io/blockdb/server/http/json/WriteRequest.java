@@ -316,8 +316,8 @@ public record WriteRequest(List<Write> operations, Author onBehalfOf) {
 
     /**
      * Rejects a body that is not strict UTF-8, or contains a zero byte. Jackson would accept UTF-8-encoded surrogates,
-     * which are not valid text and must not reach the ledger. It would also accept UTF-16 and UTF-32, recognisable by
-     * their zero bytes, which a proxy that inspects requests would read differently.
+     * which are not valid text and must not reach the ledger. Jackson would also accept UTF-16 and UTF-32, which a
+     * proxy that inspects requests would read differently. Those encodings are recognised by their zero bytes.
      */
     static void checkUtf8(byte[] body) {
         boolean ascii = true;

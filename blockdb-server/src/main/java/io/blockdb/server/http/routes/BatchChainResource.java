@@ -39,10 +39,10 @@ import java.util.stream.IntStream;
  * The route that pipelines several batches: they commit in order, each only if its predecessor has, and they can share
  * fsyncs.
  *
- * <p>All batches are submitted at once. Each has the precondition that its predecessor's last put has the sequence
- * number that it gets if no other client writes. A rejected batch, a concurrent writer or a reordering therefore ends
- * the chain, so that the written batches are always a prefix of the request. With shards, only the first batch is
- * written.
+ * <p>All batches are submitted at once. The server predicts the sequence number of each batch's last put, assuming that
+ * no other client writes. The next batch has the precondition that the put got exactly that number. A rejected batch, a
+ * concurrent writer or a reordering therefore ends the chain, so that the written batches are always a prefix of the
+ * request. With shards, only the first batch is written.
  *
  * <p>Threading: thread-safe.
  */
@@ -117,8 +117,9 @@ record BatchChainResource(Node node, Executor answers, ServerConfig config, Dura
                     conditions.add(earlier);
                 }
             }
-            // The last put must be to a new key. Otherwise a concurrent write could shift an earlier put of that key to
-            // the expected sequence, and satisfy the next batch's condition.
+            // The last operation must put a key that the request has not written before. Otherwise a concurrent write
+            // could shift an earlier put of that key to the predicted sequence, and so satisfy the next batch's
+            // condition.
             if (earlier != null || last instanceof Condition.Absent) {
                 throw HttpProblem.invalid("batch " + batches.size()
                         + " must end with a put of a key that the request has not written before");

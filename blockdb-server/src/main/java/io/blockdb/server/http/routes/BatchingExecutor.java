@@ -9,9 +9,10 @@ import java.util.function.LongSupplier;
  * Runs tasks serially, in batches, in the manner of group commit. It suits work in which the first task of a batch does
  * the expensive part for the others, such as signing a checkpoint.
  *
- * <p>Callers that submit in a loop tend to split into two alternating groups, each of which pays that cost. To merge
- * them, a batch lingers until the queue is as long as it was at its longest during the previous batch. It lingers for
- * at most that batch's duration, counted from that batch's end. A caller that is always alone never waits.
+ * <p>Callers that submit in a loop tend to split into two alternating groups, each of which pays for the expensive
+ * part. To merge the groups, a new batch waits until the queue is as long as the longest queue during the previous
+ * batch. The wait ends at the latest when as much time has passed since the previous batch as that batch took. A caller
+ * that is always alone never waits.
  *
  * <p>Threading: thread-safe. This object's monitor guards all mutable fields.
  */

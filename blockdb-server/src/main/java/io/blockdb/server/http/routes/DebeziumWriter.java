@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  * writes the event's id to a write-once deduplication table, on condition that the id is absent. Concurrent requests
  * are therefore safe, and a duplicate is still detected after its row was deleted or erased.
  *
- * <p>Keeping only each row's highest LSN would not be enough. A transaction that is open during a snapshot arrives
- * after the snapshot, but can have lower LSNs.
+ * <p>Keeping only each row's highest LSN would not be enough. If a PostgreSQL transaction is open while Debezium takes
+ * its snapshot, the transaction's events arrive after the snapshot's, but can have lower LSNs.
  *
  * <p>Threading: the asynchronous steps run one at a time, on any thread.
  *

@@ -158,12 +158,13 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
             RequestMemory.of(ctx).awaitTurn();
             DiffResult result = snapshot.diff(from, query);
             if (query.output() == DiffQuery.Content.KEYS && to.cut() != null && to.micros() != null) {
-                // Clients send this query before they fetch receipts. Their verdict cannot show warnings, so reject an
-                // empty result that has any.
+                // A verifying client sends this query before it fetches the receipts. Its verdict cannot show warnings,
+                // so turn an empty result with warnings into an error.
                 result.refuseIfEmptyWithWarnings(
                         query, rest -> snapshot.diff(result.start(), rest).page());
             }
-            // Check the table's name against the present too, because a table created after the period is not misspelt.
+            // Warn of an unknown table only if it does not exist now either. The name of a table that was created after
+            // the period is not misspelt.
             boolean absent = result.page().changes().isEmpty()
                     && !unknownTable(snapshot, query.table()).isEmpty();
             SearchNotes notes = absent

@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Builds the proof of a committed write (its evidence), for inclusion in the write's response. Without shards, one
- * thread processes the waiting writes in turn. The checkpoint signed for the first covers all that are waiting, so they
- * need neither a thread nor a signature of their own.
+ * thread processes the waiting writes in turn. The checkpoint that is signed for the first write covers all that are
+ * waiting, so the others need neither a thread nor a signature of their own.
  *
  * <p>The write has already committed, so a failure here never fails its request. A client that gets no proof requests
  * one from {@code ledger/written}, which also reports the cause of a failure.
@@ -58,8 +58,8 @@ final class EvidenceQueue {
     private final Executor signing;
 
     /**
-     * The queue for proofs that need other members' signatures. It is separate, so that slow members delay only the
-     * clients that need them.
+     * The queue for proofs that need other members' signatures. It is separate, so that a slow member delays only the
+     * clients that ask for such signatures.
      */
     private final Executor cosigning;
 
@@ -178,9 +178,9 @@ final class EvidenceQueue {
     }
 
     /**
-     * Returns the tree sizes from which the client may need a consistency proof to {@code size}: its own
-     * ({@code since}), and newer ones that its concurrent calls may have received meanwhile. Also records {@code size}
-     * for later calls.
+     * Returns the tree sizes from which the client may need a consistency proof to {@code size}. They are
+     * {@code since}, the size of the client's own checkpoint, and the newer sizes that the client's concurrent calls
+     * may have received meanwhile. Also records {@code size} for later calls.
      */
     private synchronized NavigableSet<Long> olderSizes(int shard, long since, long size) {
         NavigableSet<Long> recent = recentSizes.computeIfAbsent(shard, unused -> new TreeSet<>());

@@ -79,7 +79,7 @@ record EvidenceResource(SnapshotRead reading, EvidenceFiles files) {
 
     /**
      * Returns whether the client has requested version 4 of the evidence file format. That version is opt-in, because
-     * released clients check the files that they receive, and cannot read it.
+     * clients up to release 0.4.0 check every file that they receive, and cannot read version 4.
      */
     private static boolean asksForVersion4(Context ctx) {
         String version = ctx.queryParam("version");

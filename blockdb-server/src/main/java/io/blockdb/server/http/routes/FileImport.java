@@ -76,8 +76,8 @@ final class FileImport {
     }
 
     /**
-     * Returns the 413 error for a file that exceeds the server's limits, which advises importing it with the command
-     * line.
+     * Returns the 413 error for a file that exceeds the server's limits. The message advises importing the file with
+     * the command line.
      */
     static HttpProblem tooLarge(String why) {
         return new HttpProblem(

@@ -55,9 +55,9 @@ record ImportResource(ReportService reports, ServerConfig config, Duration timeo
     private static final int FOOTER_ROWS_MAX = 100;
 
     /**
-     * An import's working memory, expressed as the length in bytes of a body that would use as much. It covers the
-     * buffers, a batch, one stored value and the remembered keys. All of it is reserved in advance, so that an import
-     * is not rejected halfway.
+     * An import's working memory, in the unit of {@link RequestMemory#countBodyAs}: the length in bytes of a request
+     * body that would need as much memory. It covers the buffers, a batch, one stored value and the keys that the dry
+     * run remembers. All of it is reserved in advance, so that an import is not rejected halfway.
      */
     private static final int WORK_AS_BODY = 8 << 20;
 

@@ -48,20 +48,20 @@ final class IngestEventReader {
     static final int EVENTS_MAX = 50_000;
 
     /**
-     * The memory overhead of an event beyond its key and text, in the bytes of body length that
-     * {@link RequestMemory#countBodyAs} takes.
+     * The memory overhead of an event beyond its key and text. It is passed to {@link RequestMemory#countBodyAs} as
+     * this many extra bytes of request body.
      */
     private static final int EVENT_BYTES = 64;
 
     /**
-     * The memory for an event's field names, which the parser keeps to detect duplicates. It is counted as extra body
-     * length of this many times the event's length.
+     * The factor from an event's length to the extra bytes of request body that are counted for its field names. The
+     * parser keeps those names in memory to detect duplicates.
      */
     private static final int NAMES_FACTOR = 3;
 
     /**
-     * The upper limit on the body length that is counted for field names. It covers as many names as
-     * {@link ObjectParser#BOUNDED} accepts.
+     * The maximum number of extra bytes of request body that are counted for an event's field names. It covers as many
+     * names as {@link ObjectParser#BOUNDED} accepts.
      */
     private static final int NAMES_BYTES_MAX = 1_250_000;
 
@@ -147,8 +147,8 @@ final class IngestEventReader {
     }
 
     /**
-     * Returns whether a line after the first looks like a whole JSON object that does not continue the preceding text.
-     * If so, the body is treated as JSON lines.
+     * Returns whether some line after the first looks like a whole JSON object, rather than a continuation of the
+     * preceding text. If so, the body is treated as JSON lines.
      */
     private boolean hasEventLine(int from) {
         int last = ',';

@@ -45,8 +45,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The route that ingests events from log shippers and Debezium. Shippers retry a request after 429 and 5xx, and drop
- * its events after any other 4xx. A transient failure must therefore never get one of those other statuses.
+ * The route that ingests events from log shippers and Debezium. Shippers retry a request after status 429 or 5xx, but
+ * drop its events after any other 4xx status. A transient failure must therefore always get 429 or 5xx.
  *
  * <p>Threading: thread-safe.
  *

@@ -6,7 +6,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of counting keys for as long as one request may.
+ * The result of counting the keys of a scan, until the scan ends or the request's time runs out.
  *
  * @param keys how many keys were counted
  * @param next the first key that was not counted; null if all were counted

@@ -68,8 +68,8 @@ record LedgerResource(
         long sequence = HttpArguments.number(ctx, "sequence", 0, Long.MAX_VALUE, -1);
         boolean cosigned = HttpArguments.flag(ctx, "cosigned");
         Wanted wanted = wanted(ctx);
-        // Do not restrict the snapshot to a system table's key: access to such receipts has per-table rules, checked by
-        // ProofService.
+        // Restricting the snapshot to a key would require permission to read the whole table. Do not do that for a
+        // system table, because ProofService allows some of its receipts without that permission.
         ReadPoint now = table.isSystem()
                 ? SnapshotRead.current(ctx)
                 : SnapshotRead.current(ctx).only(table, key);
@@ -138,8 +138,8 @@ record LedgerResource(
         List<LedgerKey> keys = proofs.keys(target);
         Map<String, KeyEnd> stolen = proofs.stolenKeys(target);
         if (!ContentNegotiation.prefersJson(ctx)) {
-            // Omit compromised keys. The plain-text format cannot mark them, so a client would accept an attacker's
-            // signatures.
+            // Omit compromised keys. The plain-text format cannot mark them as compromised, so a client would accept an
+            // attacker's signatures.
             List<String> lines = KeyText.lines(keys.stream()
                     .filter(key -> !stolen.containsKey(key.key().keyId()))
                     .toList());

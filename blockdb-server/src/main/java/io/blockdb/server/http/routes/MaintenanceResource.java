@@ -59,8 +59,8 @@ record MaintenanceResource(
     private static final long ERASE_WAIT_MILLIS_MAX = 600_000;
 
     /**
-     * The number of erasures that a client may always request in one page. A server configured with smaller pages
-     * returns fewer.
+     * The page size that a client may always request for a list of erasures without getting an error. A server
+     * configured with smaller pages returns fewer erasures.
      */
     private static final int LIMIT_USUAL = 1_000;
 
@@ -161,7 +161,7 @@ record MaintenanceResource(
 
     /**
      * Erases several revisions of a key. This is a separate route, so that an older server cannot mistake the request
-     * for one that erases the newest value.
+     * for an erasure of only the newest value.
      */
     private void eraseRevisions(Context requestContext) throws IOException {
         JsonBody body = Request.body(requestContext, "revisions");

@@ -149,7 +149,8 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
             StoreSnapshot.History page = reverse
                     ? snapshot.reversedHistory(table, key, first, limit, bytesMax)
                     : snapshot.history(table, key, first, limit, bytesMax);
-            // The snapshot above has already waited for the requested consistency, so a local read is enough.
+            // Opening the snapshot has already waited for the requested consistency, so a local read is enough for the
+            // warnings.
             ReadPoint end =
                     SnapshotRead.asked(ctx, target, true).only(table, key).consistency(Consistency.EVENTUAL, 0);
             ReadNotes notes = from == null ? target.store().notes().ofChanges(table, null, end) : ReadNotes.NONE;

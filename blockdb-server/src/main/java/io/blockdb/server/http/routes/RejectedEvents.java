@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the invalid events of an ingest request. Either the first one fails the request, or all are stored in a
- * dead-letter table. The key of such an entry is derived from the event's text, author, destination table and kind of
- * error, so a retried request produces the same entries.
+ * dead-letter table. The key of a dead-letter entry is derived from the event's text, author, destination table and
+ * kind of error, so a retried request produces the same entries.
  *
  * <p>Threading: not thread-safe.
  */

@@ -90,9 +90,10 @@ record StateResource(LedgerResolver targets, SnapshotRead reading, ProofService 
     }
 
     /**
-     * Parses {@code _tail}, the range of blocks after the latest table root whose receipts the client has cached.
-     * Returns null if it is absent, which means that the client accepts no such receipts. Older servers ignore the
-     * parameter, because it begins with an underscore.
+     * Parses the query parameter {@code _tail}. With it, a client accepts a proof with a <i>tail</i>: the receipts of
+     * the entries since the table's latest root. The value is the range of blocks whose receipts the client has already
+     * cached. Returns null if the parameter is absent. Older servers ignore it, because its name begins with an
+     * underscore.
      */
     private static TailedProof.@Nullable Known knownTail(Context ctx) {
         String text = ctx.queryParam("_tail");

@@ -22,8 +22,8 @@ final class StaticFolder {
             "svg", "image/svg+xml");
 
     /**
-     * Matches the permitted file names. It excludes path traversal, and allows only one spelling of each file, which
-     * bounds the cache.
+     * Matches the permitted file names. It excludes path traversal. It also allows only one spelling of each file's
+     * name, so that clients cannot fill the cache with duplicates.
      */
     private static final Pattern NAME = Pattern.compile("(?:[a-z0-9-]{1,64}/){0,4}[a-z0-9-]{1,64}\\.([a-z]+)");
 

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 record TransactionCall(Action action, String id, byte[] body, String request) {
     /**
-     * The marker that begins the newer encoding, which includes the client's address and groups. The older encoding
-     * begins with a principal's id, which is never this string.
+     * The string that begins the newer encoding of a forwarded call, which includes the client's address and groups.
+     * The older encoding begins with a principal's id, which is never this string.
      */
     private static final String WITH_CLIENT = "client";
 

@@ -66,7 +66,7 @@ record TransactionCallHandler(OpenTransactions transactions, String nodeId, Serv
 
     /**
      * Responds to a call on a transaction whose owning member is unreachable, by determining the transaction's outcome.
-     * Only a state query, or a commit or rollback that matches the outcome, succeeds.
+     * A state query succeeds, and so does a commit or rollback that matches the outcome. Any other call fails.
      */
     CompletableFuture<Answer> answerForLost(AccessGuard guard, TransactionCall call) {
         return transactions.lost(guard, call.id()).thenApply(end -> {

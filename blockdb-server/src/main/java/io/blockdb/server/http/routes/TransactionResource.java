@@ -129,8 +129,8 @@ final class TransactionResource {
     }
 
     /**
-     * Executes a call on the member that owns its transaction, forwarding it if necessary. The owner does not see the
-     * caller's credentials, so they are confirmed here first.
+     * Executes a call on the member that owns the call's transaction, forwarding the call if necessary. That member
+     * does not see the caller's credentials, so they are confirmed here first.
      */
     private CompletableFuture<Answer> route(AccessGuard guard, String source, TransactionCall call) {
         boolean runsOnLeader = call.action() == Action.BEGIN || call.action() == Action.LOCKS;

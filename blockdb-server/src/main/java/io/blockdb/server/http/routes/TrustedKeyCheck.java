@@ -17,9 +17,9 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * Rejects a write in advance if its client could not verify the proof with the public keys that it trusts. The client
- * lists their ids in the query parameter {@code _keys}, and the required number of signatures in {@code _threshold}.
- * Older servers ignore these parameters, because they begin with an underscore.
+ * Rejects a write in advance if the client could not verify the write's proof with the public keys that the client
+ * trusts. The query parameter {@code _keys} lists the ids of those keys, and {@code _threshold} gives the required
+ * number of signatures. Older servers ignore these parameters, because their names begin with an underscore.
  *
  * <p>Threading: thread-safe.
  */

@@ -161,8 +161,8 @@ record WriteResource(
         if (requestId != null) {
             batch.requestId(requestId);
         }
-        // Determine retry safety now as a fallback: a member that is removed from its cluster during the write can no
-        // longer look up table policies.
+        // Whether a retry is safe depends on the tables' policies. Look them up before the write as a fallback, because
+        // a member that is removed from its cluster during the write can no longer do so.
         boolean retrySafeBeforeWrite = requestId != null || isWriteOnce(store, writes, false);
         BooleanSupplier retrySafe = () -> requestId != null || isWriteOnce(store, writes, retrySafeBeforeWrite);
         ctx.attribute(ProblemMapper.RETRY_SAFE, retrySafe);
@@ -303,8 +303,8 @@ record WriteResource(
     }
 
     /**
-     * Returns the response fields for a batch. Only writes to the ledger that has committed it have a sequence number
-     * yet; those to other shards get only their ledger's id.
+     * Returns the response fields for a batch. Writes to the shard that has the commit get their sequence numbers.
+     * Writes to other shards have none yet, and get only their ledger's id.
      *
      * @param ledgers the ledger id of each write
      */

@@ -59,7 +59,7 @@ public final class DryRunTarget implements ImportTarget {
     private record Refusal(Reason reason, String message) {
         /**
          * Returns the precedence of this rejection. If several operations of a batch are invalid, the storage engine
-         * reports the first one with the highest rank.
+         * reports the rejection with the highest rank, and in a tie the earliest.
          */
         int rank() {
             return switch (reason) {
@@ -91,8 +91,8 @@ public final class DryRunTarget implements ImportTarget {
     private @Nullable Set<TableName> existing;
 
     /**
-     * The tables in which a key has been looked up. Even if only failures matter, one key of each existing table is
-     * looked up, to find out whether the user may read the table.
+     * The tables in which at least one key has been looked up. Even a dry run that predicts only failures looks up one
+     * key of each existing table, to find out whether the user may read the table.
      */
     private final Set<TableName> probed = new HashSet<>();
 
@@ -118,7 +118,7 @@ public final class DryRunTarget implements ImportTarget {
      * @param spill stores the keys that exceed the heap budget; if null, those keys are not tracked
      * @param failuresOnly whether to predict only the failures that are certain. If so, lookups that cannot reveal a
      *     failure are skipped, an operation counts as accepted if the user's permissions hide its outcome, and
-     *     {@link #replacing} may be too low
+     *     {@link #replacing()} may be too low
      */
     public DryRunTarget(
             @Nullable ImportDatabase db,

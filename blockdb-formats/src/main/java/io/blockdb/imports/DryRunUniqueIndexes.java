@@ -13,26 +13,26 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Simulates unique indexes for a dry run, using hashes instead of the values. A <i>claim</i> is a hash of an index and
- * of a record's values in the indexed fields. If such a field is an array, only one element is considered.
+ * Simulates unique indexes for a dry run, using hashes instead of the values. A record's <i>claim</i> is a hash of the
+ * index and of the record's values in the indexed fields. If such a field is an array, only one element is considered.
  *
  * <p>Two mappings share one hash table: from each key to its current claim, and from each claim to the last key that
- * made it. A claim is held only while both mappings agree, so a stale claim never has to be removed.
+ * made that claim. A key holds a claim only while both mappings agree, so a stale claim never has to be removed.
  *
  * <p>Not thread-safe.
  */
 final class DryRunUniqueIndexes {
     /**
-     * Stands in for the hash of the indexed fields if a record has no value or lacks one of those fields, and so is not
-     * in the index. It cannot equal a real hash, because those are odd.
+     * The placeholder claim of a record that is not in the index, because the record has no value or lacks an indexed
+     * field. This even number cannot equal a real claim, because those are odd hashes.
      */
     private static final long NONE = 2;
 
     private record UniqueIndex(IndexInfo index, Query byFields) {
         /**
-         * Returns an odd hash of the value's indexed fields, or {@code NONE} if the value is null or lacks one of them.
-         * It hashes the sort position from a query ordered by those fields, which has the same bytes that the unique
-         * index compares.
+         * Returns an odd hash of the value's indexed fields, or {@code NONE} if the value is null or lacks one of those
+         * fields. To encode the fields, it uses the sort key of a query that is ordered by them. That sort key has the
+         * same bytes that the real unique index compares.
          */
         long claim(byte @Nullable [] value) {
             Hits.Hit hit =
@@ -81,8 +81,8 @@ final class DryRunUniqueIndexes {
     }
 
     /**
-     * Returns, for each operation of a batch, the first unique index that the operation would violate, or null. The old
-     * values of keys that the batch writes cause no conflicts.
+     * Returns, for each operation of a batch, the first unique index that the operation would violate, or null. A
+     * stored value causes no conflict if the batch also overwrites or deletes its key.
      */
     List<@Nullable IndexInfo> check(List<OperationLine> operations) {
         Set<Long> written = new HashSet<>();

@@ -21,7 +21,10 @@ final class DuplicateLineDetector {
      */
     private long[] young = new long[4 * REMEMBERED];
 
-    /** The previous generation of recent lines: the hash table that had filled up when {@link #young} was started. */
+    /**
+     * The previous generation of recent lines: the former {@link #young} table, which was moved here when it became
+     * full.
+     */
     private long[] old = new long[4 * REMEMBERED];
 
     private int size;

@@ -24,8 +24,8 @@ public final class ImportBatch {
 
     private final List<OperationLine> operations = new ArrayList<>();
     /**
-     * For each operation, the input position just after it, as a pair: the byte offset, and the number of lines
-     * completed by that offset.
+     * For each operation, the input position just after its line, as a pair: the byte offset, and the number of lines
+     * that end at or before that offset.
      */
     private final List<long[]> ends = new ArrayList<>();
 
@@ -89,7 +89,7 @@ public final class ImportBatch {
         skip(SkippedLine.skipped(line, EXPIRED));
     }
 
-    /** Records a line that is skipped, such as a blank row or a footer. This does not increase {@link #lines}. */
+    /** Records a line that is skipped, such as a blank row or a footer. This does not increase {@link #lines()}. */
     void skip(SkippedLine line) {
         skipped.add(line);
     }
@@ -105,8 +105,8 @@ public final class ImportBatch {
     }
 
     /**
-     * Records the current input position as the end of this batch, and as the end of its last operation if that has no
-     * end yet.
+     * Records the current input position as the end of this batch. If the batch's last operation has no end position
+     * yet, the same position is recorded for that operation.
      */
     void end(long inputOffset, long inputLinesEnded, long fileBytesRead) {
         offset = inputOffset;
@@ -186,7 +186,7 @@ public final class ImportBatch {
         return offset;
     }
 
-    /** Returns the number of input lines that end at or before {@link #offset}. */
+    /** Returns the number of input lines that end at or before {@link #offset()}. */
     public long linesEnded() {
         return linesEnded;
     }

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A batch ends when it is full, or before a key that it already contains. The database rejects a batch that writes a
  * key twice, whereas two batches add two revisions to a versioned table. A table definition gets a batch of its own. A
- * batch also ends before a footer row, so that the saved resume position stays ahead of the footer, and a later run can
- * handle the footer with other options.
+ * batch also ends before a footer row. The saved resume position then precedes the footer, so a later run can handle
+ * the footer with other options.
  *
  * <p>Not thread-safe.
  */

@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  * permission, the batch is split and written in parts.
  *
  * <p>A write-once table may already have the key and value of a line. If another import wrote them, the line counts as
- * already there. If an earlier line of this import did, the line fails, because it may be a distinct event that only
- * looks the same, such as a second purchase. {@link ImportTarget#wrote} distinguishes the two cases, and so does
- * {@link ImportBatch#earlier} for recent lines.
+ * already there. If an earlier line of this import wrote them, the later line fails, because it may be a distinct event
+ * that only looks the same, such as a second purchase. {@link ImportTarget#wrote} distinguishes the two cases, and so
+ * does {@link ImportBatch#earlier} for recent lines.
  *
  * <p>Not thread-safe.
  */
@@ -289,9 +289,9 @@ public final class Importer {
     }
 
     /**
-     * Returns whether a rejection fails to identify the invalid operations exactly. It may list none. For a unique
-     * index on a versioned table it may also list too many: a key's new revision can conflict with a row of the same
-     * batch that is itself rejected.
+     * Returns whether a rejection fails to identify the invalid operations exactly. The rejection may list no operation
+     * at all. For a unique index on a versioned table, it may also list too many: a key's new revision can conflict
+     * with a row of the same batch that is itself rejected.
      */
     private boolean isInexact(RefusedException e, List<OperationLine> operations) throws IOException {
         return switch (e.reason()) {
@@ -305,9 +305,10 @@ public final class Importer {
     }
 
     /**
-     * Commits a batch in consecutive parts, to isolate invalid operations that the database does not identify. The part
-     * size is halved after a rejection, doubled after a commit, and reset to 1 after a failed line. Consecutive invalid
-     * lines therefore take one request each, and consecutive valid lines take only a few in total.
+     * Commits a batch as consecutive smaller batches, to isolate invalid operations that the database does not
+     * identify. Their size is halved after a rejection, doubled after a commit, and reset to 1 after a failed line.
+     * Consecutive invalid lines therefore take one request each, and consecutive valid lines take only a few requests
+     * in total.
      */
     private void commitInParts(ImportBatch batch) throws IOException {
         List<OperationLine> operations = batch.operations();

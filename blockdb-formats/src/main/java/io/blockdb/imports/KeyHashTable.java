@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A compact hash map from the 64-bit hash of a key to a non-zero {@code long}, called the key's state. Each key takes
  * 21 to 43 bytes. When the map outgrows its heap budget, it moves to {@link SpillStorage}. If that is impossible,
- * further keys are ignored and {@link #overflowed} returns true.
+ * further keys are ignored and {@link #overflowed()} returns true.
  *
  * <p>Not thread-safe.
  */

@@ -93,8 +93,8 @@ public final class NewKeysTarget implements ImportTarget {
     }
 
     /**
-     * Writes the batch on the condition that all its keys are absent. It is therefore rejected if another writer has
-     * put one of them since the call to {@link #unchanged}.
+     * Writes the batch on the condition that all its keys are absent. The batch is therefore rejected if another writer
+     * has put one of those keys since the call to {@link #unchanged}.
      */
     @Override
     public List<Boolean> write(ImportBatch batch) throws IOException {

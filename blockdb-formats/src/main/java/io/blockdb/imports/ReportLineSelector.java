@@ -52,8 +52,8 @@ public final class ReportLineSelector implements Importer.Listener {
     }
 
     /**
-     * Reports the batch's outcomes. Of the written records, it includes the import's first five, and the first with
-     * non-ASCII text, which would reveal a wrong character encoding.
+     * Reports the batch's outcomes. Only a few written records are reported: the first five of the import, and the
+     * first record with non-ASCII text, which would reveal a wrong character encoding.
      */
     @Override
     public void reached(ImportBatch batch) throws IOException {
@@ -78,8 +78,8 @@ public final class ReportLineSelector implements Importer.Listener {
     }
 
     /**
-     * Passes all buffered outcomes to the report, in line order. Callers need this for lines that no completed batch
-     * follows.
+     * Passes all buffered outcomes to the report, in line order. This happens automatically after each batch, so
+     * callers need it only for lines that are reported outside a completed batch.
      */
     public void flush() throws IOException {
         outcomes.sort(Comparator.comparingLong(Outcome::line));

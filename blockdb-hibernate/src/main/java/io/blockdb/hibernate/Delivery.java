@@ -28,7 +28,10 @@ final class Delivery implements AutoCloseable {
     private static final long RETRY_MILLIS = 5_000;
     private static final long CLOSE_MILLIS = 10_000;
 
-    /** The relay lag beyond which a reconciliation fails instead of waiting, if the relay also reports an error. */
+    /**
+     * A reconciliation that waits for the outbox relay fails once the relay reports an error and lags by more than this
+     * duration.
+     */
     private static final Duration RELAY_STALL_MAX = Duration.ofMinutes(1);
 
     private final Outbox outbox;
@@ -166,8 +169,8 @@ final class Delivery implements AutoCloseable {
             closed.countDown();
             running = relay;
             if (running == null) {
-                // Interrupt the loader only before the relay exists, when it has made no JDBC call yet. An interrupt
-                // inside a JDBC driver could close the files of an embedded SQL database.
+                // Interrupt the loader thread only before the relay exists, because until then that thread has made no
+                // JDBC call. An interrupt inside a JDBC driver could close the files of an embedded SQL database.
                 thread.interrupt();
             }
         }

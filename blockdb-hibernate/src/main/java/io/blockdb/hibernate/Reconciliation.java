@@ -81,8 +81,8 @@ final class Reconciliation {
             compareRows(table);
             compareRecords(table);
         }
-        // Future recording gaps will start at this comparison's marker. So the marker must not overtake a change that
-        // reveals an earlier gap.
+        // The marker states that the tables were compared, and future recording gaps will start there. So first deliver
+        // any change that reveals an earlier gap.
         awaitRelay();
         outbox.addComparison(tables.stream().map(RecordedTable::name).toList(), began);
         awaitRelay();

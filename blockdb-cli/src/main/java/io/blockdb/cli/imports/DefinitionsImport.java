@@ -143,8 +143,8 @@ final class DefinitionsImport {
     }
 
     /**
-     * Returns the id under which the plan marks this import in the database. Like the import's journal, the id is
-     * specific to the file and the author.
+     * Returns the id with which the {@link ImportPlan} records this import in the database. Like the import's journal,
+     * the id is specific to the file and the author.
      */
     private String id(String author) {
         byte[] hash = Sha256.create().digest((journal.name() + author).getBytes(UTF_8));
@@ -198,8 +198,8 @@ final class DefinitionsImport {
     }
 
     /**
-     * Returns the byte offset in the file up to which no record remains to be written. This may be beyond the journal's
-     * resume point, because a batch whose records are all skipped stores no request id.
+     * Returns the byte offset in the file before which all records have already been written. This offset may be beyond
+     * the journal's resume point, because the journal stores no progress for a batch whose records are all skipped.
      */
     private long completedOffset(NewKeysTarget target, ResumePoint from) throws IOException {
         long[] completed = {from.offset()};

@@ -50,8 +50,8 @@ final class ImportCheck implements Importer.Listener {
     private final Set<TableName> declared = new HashSet<>();
 
     /**
-     * The tables that the file writes to without first defining them. The import would create those that do not exist
-     * implicitly.
+     * The tables that the file writes to without first defining them. If such a table does not exist, the import would
+     * create it implicitly.
      */
     private final Set<TableName> undeclared = new LinkedHashSet<>();
 

@@ -312,7 +312,8 @@ public final class ImportCommand extends SentenceCommand {
 
     /**
      * Runs the preliminary check if it was requested or the user is at a terminal, and returns whether the import may
-     * start. For a pipe, the check covers only whether the destination table exists.
+     * start. Standard input is not checked. For a named pipe, the check covers only whether the destination table
+     * exists.
      */
     private boolean mayStart(TableName name, @Nullable ImportJournal journal) throws IOException {
         if (!checkFirst && (!Confirmation.canAsk(session()) || file.equals("-"))) {

@@ -178,14 +178,15 @@ public final class ImportJournal {
             return new ImportedRange.InShards(
                     db.read(ReadPoint.NOW.time(begin - 1)).cut(), begin, newest.timestamp());
         }
-        // A request id is the last entry of its batch, so the range starts one batch before the oldest id.
+        // A request id is the last entry of its batch, so the range starts at the first entry of the oldest id's batch.
         return new ImportedRange.InLedger(
                 oldest.entry.sequence() - parse(oldest.entry).entries(), newest.entry.sequence());
     }
 
     /**
-     * Returns the oldest or newest request id of this import that continues with {@code runPrefix}, or null if there is
-     * none. Request ids expire after a day, so the scan includes expired entries.
+     * Returns the oldest or newest request id of this import whose run number matches {@code runPrefix}, or null if
+     * there is none. An empty prefix matches every run. Request ids expire after a day, so the scan includes expired
+     * entries.
      */
     private @Nullable Id findId(Database db, String runPrefix, boolean newest) throws IOException {
         // A key in _requests consists of the author, a zero byte, and the request id.

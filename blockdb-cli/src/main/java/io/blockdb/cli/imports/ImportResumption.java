@@ -115,8 +115,8 @@ final class ImportResumption {
     }
 
     /**
-     * Returns whether the file has a valid operation after the resume point, which means that an import that stopped
-     * there is unfinished.
+     * Returns whether the file has a valid operation after the resume point. If so, the import that stopped at that
+     * point is unfinished.
      */
     private boolean hasRecordsAfter(ResumePoint resumePoint) throws IOException {
         try (LineSource source = FileArgument.open(file, session);
@@ -185,7 +185,10 @@ final class ImportResumption {
         }
     }
 
-    /** Returns the number of lines that are skipped because an earlier, resumed import has already processed them. */
+    /**
+     * Returns the number of lines that are skipped because the interrupted import that this run resumes has already
+     * processed them.
+     */
     long skippedLines() {
         return resumedAt == null ? 0 : resumedAt.lines();
     }

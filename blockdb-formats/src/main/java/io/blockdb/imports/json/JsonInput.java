@@ -53,8 +53,8 @@ public final class JsonInput implements Closeable {
 
     private boolean inArray;
     /**
-     * Whether reading has just resumed in the middle of the input, where it is not yet known if the position is inside
-     * an array.
+     * Whether reading has just resumed in the middle of the input, so that it is not yet known whether the objects are
+     * elements of an array.
      */
     private boolean resumed;
     /** Whether the input has objects that span several lines. */
@@ -293,8 +293,8 @@ public final class JsonInput implements Closeable {
     }
 
     /**
-     * Returns whether an object that is still open at a line break is truncated there, rather than continued on the
-     * next line. If it continues, the input is treated as multi-line from then on.
+     * Returns whether an object whose closing brace is still missing at a line break is truncated there, rather than
+     * continued on the next line. If the object continues, the input is treated as multi-line from then on.
      */
     private boolean isTruncatedAt(int index, boolean quoted) throws IOException {
         if (quoted && isDocument()) {

@@ -26,8 +26,8 @@ public final class KeyFields {
     private final ObjectParser objects;
     private final KeyTemplate key;
     /**
-     * Maps each field that is needed for the key or the value to its text in the current object, or to null if it has
-     * not been found.
+     * Maps each field that is needed for the key or the value to the field's text in the current object, or to null if
+     * the field has not been found.
      */
     private final Map<String, @Nullable String> found = new HashMap<>();
     /**

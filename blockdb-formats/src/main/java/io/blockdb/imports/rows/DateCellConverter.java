@@ -132,7 +132,8 @@ final class DateCellConverter {
     /**
      * Throws an {@link AmbiguousCellException} if a cell that is invalid in the user's format would be valid with day
      * and month swapped. The format may then be wrong, and would silently misread the first twelve days of each month.
-     * Formats that start with "dd." are exempt: dotted dates put the day first everywhere, so only the cell is wrong.
+     * Formats that start with "dd." are exempt: dates with dots put the day first in every country, so the mistake must
+     * be in the cell.
      */
     private static void rejectIfSwapped(String cell, Matcher parts, String format) {
         boolean usual = format.toLowerCase(Locale.ROOT).matches("dd?\\..*");

@@ -16,14 +16,15 @@ import org.jspecify.annotations.Nullable;
  * {@link Mark} line: the definitions, followed by two sections of records.
  *
  * <p>No line of the file is valid as an ordinary import operation. A release that does not support this format
- * therefore cannot import the records without the legal holds and retention periods that protect them.
+ * therefore rejects the file, instead of importing the records without the legal holds and retention periods that
+ * protect them.
  *
  * <p>Not thread-safe.
  */
 public final class DefinitionsInput implements OperationInput {
     /**
-     * The name of the file's first JSON field, whose value is the format version. The name is the command that imports
-     * the file, because older releases print it in their error message.
+     * The name of the file's first JSON field, whose value is the format version. The field is named after the command
+     * that imports the file, because older releases print an unknown field's name in their error message.
      */
     public static final String FIRST_FIELD = "import --definitions";
 

@@ -297,8 +297,8 @@ final class DelimitedInput implements Closeable {
     }
 
     /**
-     * Handles a lone CR in a file whose lines otherwise end with LF. The CR ends the row if the text after it may be a
-     * complete row. Otherwise it belongs to a cell that lacks its quotes, and the row gets an error. Returns
+     * Handles a lone CR in a file whose lines otherwise end with LF. The CR ends the row if the following text may be a
+     * complete row. Otherwise the CR belongs to a cell that lacks its quotes, and the row gets an error. Returns
      * {@code ROW}, or {@code MORE} if more input is needed.
      */
     private int handleLoneReturn(int at) {

@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  * file is rejected, with a message that names the option that resolves the ambiguity.
  */
 public final class DialectDetector {
-    /** The maximum number of rows examined. It exceeds the number of title rows that files have above their header. */
+    /**
+     * The maximum number of rows examined. This is more than the number of title rows that real files have above their
+     * header.
+     */
     private static final int ROWS_MAX = 100;
 
     private static final String EXPORT_HEADER = "type\ttable\tkey\tvalue\tencoding\texpires_at";
@@ -163,8 +166,9 @@ public final class DialectDetector {
     }
 
     /**
-     * Returns the layout of a TSV file that {@code export} wrote. Rejects the file if it has CR LF line ends and a cell
-     * that starts with a quote, because another program has then saved it and may have added the quotes.
+     * Returns the layout of a TSV file that {@code export} wrote. Unless {@code --escapes} was given, it rejects a file
+     * that has CR LF line ends and a cell that starts with a quote. Another program has saved such a file, and may have
+     * added the quotes.
      */
     private Table exportedTable() throws IOException {
         List<Row> rows = rows(Dialect.EXPORTED_TSV);
@@ -312,8 +316,8 @@ public final class DialectDetector {
     }
 
     /**
-     * Returns the rows that probably hold records. It drops the final rows with fewer than {@code width} cells, which
-     * may be a footer, and the blank cells beyond that width.
+     * Returns the rows that probably hold records. It drops any trailing rows with fewer than {@code width} cells,
+     * because they may be a footer. It also drops each row's blank cells beyond that width.
      */
     private static List<Row> records(List<Row> rows, int width) {
         int end = rows.size();
@@ -335,8 +339,9 @@ public final class DialectDetector {
     }
 
     /**
-     * Returns a fallback layout for a file in which no header was found: that of the dialect whose first multi-cell row
-     * has the most cells. The caller's error message can then say which columns are missing.
+     * Returns a fallback layout for a file in which no header was found, so that the caller's error message can say
+     * which columns are missing. It takes each dialect's first row with several cells, and chooses the dialect in which
+     * that row has the most cells.
      */
     private Table fallbackTable() throws IOException {
         Table likeliest = null;
@@ -409,7 +414,7 @@ public final class DialectDetector {
 
     /**
      * Returns the candidate layouts for a file whose first row has as many cells as the other rows, but more blank
-     * ones. That row is either a title padded with separators, or a header with unnamed columns.
+     * cells. That first row is either a title padded with separators, or a header with unnamed columns.
      */
     private List<Table> withBlankCells() throws IOException {
         List<Table> tables = new ArrayList<>();
@@ -458,9 +463,9 @@ public final class DialectDetector {
     }
 
     /**
-     * Returns whether a sparsely filled row could be a header with unnamed columns instead of a title. It could if it
-     * has several cells without numbers or dates, and either has more common column names than the next row, or the
-     * rows below have no numbers or dates either.
+     * Returns whether a sparsely filled row could be a header with unnamed columns instead of a title. Such a row has
+     * several non-blank cells, and no numbers or dates. In addition, it must have more common column names than the
+     * next row, or the rows below it must have no numbers or dates either.
      */
     private static boolean mayLeaveColumnsUnnamed(Row row, List<Row> below) {
         return row.filled() > 1

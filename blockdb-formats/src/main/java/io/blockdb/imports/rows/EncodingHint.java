@@ -10,7 +10,8 @@ import java.util.StringJoiner;
 
 /**
  * Builds the hint for a file that is not valid UTF-8, by decoding the offending word in several common encodings.
- * Nearly any bytes are valid in each of them, so only a user who recognises the word can choose.
+ * Nearly any bytes are valid in each of those encodings, so only a user who recognises the word can choose the right
+ * one.
  */
 final class EncodingHint {
     private static final List<String> COMMON_ENCODINGS = List.of(

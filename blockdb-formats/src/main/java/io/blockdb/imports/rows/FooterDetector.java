@@ -21,7 +21,7 @@ final class FooterDetector {
     /** The classification of a row as a record, a total or a footer. */
     enum RowKind {
         RECORD,
-        /** A row that is labelled as a total. It is not a record, wherever it appears in the file. */
+        /** A row that is labelled as a total. It never counts as a record, even in the middle of the file. */
         TOTAL,
         /** A row that holds the sum of the rows above it, but has no label to confirm that it is a total. */
         SUM,

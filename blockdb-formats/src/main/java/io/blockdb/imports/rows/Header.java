@@ -54,9 +54,9 @@ public record Header(
 
     /**
      * Returns a copy of this header that tolerates trailing separators in data rows, as far as the sample rows show
-     * that to be safe. If the last column can be empty, an unquoted separator inside a cell looks like a trailing one,
-     * but shifts cells into the wrong columns. In that case a row may only have as many fields as most sample rows
-     * have.
+     * that to be safe. The risk is an unquoted separator inside a cell, which shifts the later cells into the wrong
+     * columns. If the last column can be empty, such a row looks as if it only had a trailing separator. In that case a
+     * row may only have as many fields as most sample rows have.
      *
      * @param body the first data rows after the header
      */

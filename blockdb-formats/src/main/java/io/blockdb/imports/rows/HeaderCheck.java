@@ -7,8 +7,8 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * Checks that a file's first row really is a header, when no option confirms that by naming one of its columns. A
- * record mistaken for the header would be lost, so the file's content must provide evidence.
+ * Checks that a file's first row really is a header. The check is needed when no option confirms the header by naming
+ * one of its columns. A record mistaken for the header would be lost, so the file's content must provide evidence.
  */
 final class HeaderCheck {
     /** Words that are common in column names, and rare in data. */

@@ -121,8 +121,8 @@ public final class ImportedFile {
             OperationInput operations = format == DataFormat.JSONL
                     ? objects(opened, key, defaultTable, clock)
                     : rows(opened, shape, key, defaultTable, clock);
-            // A pipe cannot be read twice, so check only its buffered start. That works for CSV and TSV, but a JSON
-            // document can be checked only if all of it is buffered.
+            // A pipe cannot be read twice, so check only its buffered start. A partial check works for CSV and TSV, but
+            // a JSON document can be checked only if the whole document is buffered.
             if (contentCheck != null && !source.isFile() && (opened.whole() || format != DataFormat.JSONL)) {
                 contentCheck.read(new ByteArrayInputStream(opened.head()));
             }

@@ -48,8 +48,8 @@ public final class LineSource implements Closeable {
     }
 
     /**
-     * Returns a reader for the content's lines. It consumes the same stream as {@link #content}, so use only one of the
-     * two.
+     * Returns a reader for the content's lines. It consumes the same stream as {@link #content()}, so use only one of
+     * the two.
      */
     public LineInput lines() {
         return new LineInput(content);

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * returned as {@link SkippedLine}s.
  *
  * <p>Whether a row belongs to the footer is known only at the end of the input, or when a record follows. Possible
- * footer rows are therefore buffered, and a later blank row may be returned before them.
+ * footer rows are therefore buffered. As a result, a blank row may be returned before buffered rows that precede it in
+ * the file.
  */
 final class RowOperations implements OperationInput {
     /** The maximum number of rows in a footer. */

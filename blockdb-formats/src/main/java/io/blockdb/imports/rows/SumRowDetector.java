@@ -8,9 +8,9 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * Detects total rows by arithmetic, so that it works in any language. A total leaves empty a column that all records
- * fill, and one of its amounts equals the sum of the records above it. That sum covers either all records, or those
- * since the last total or header.
+ * Detects total rows by arithmetic, so that detection works in any language. A total has an empty cell in a column that
+ * all records fill, and an amount that equals the sum of the records above. That sum covers either all records, or
+ * those since the last total or header.
  *
  * <p>Not thread-safe.
  */
@@ -22,8 +22,8 @@ final class SumRowDetector {
     private static final int DECIMALS = 9;
 
     /**
-     * The cell length, in characters, from which an amount may be a calculated value, such as a third, that a
-     * spreadsheet has rounded to 15 digits.
+     * A cell with at least this many characters may be a calculated amount, such as a third, that a spreadsheet has
+     * rounded to 15 digits.
      */
     private static final int ROUNDED_LENGTH = 14;
 
@@ -49,8 +49,8 @@ final class SumRowDetector {
         long termsOfSection;
 
         /**
-         * The accumulated bound on rounding errors, in billionths. An amount within this distance of a sum counts as
-         * equal to it.
+         * The accumulated bound on rounding errors, in billionths. An amount counts as equal to a sum if the two differ
+         * by at most this much.
          */
         long tolerance;
 

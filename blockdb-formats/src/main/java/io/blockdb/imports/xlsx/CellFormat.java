@@ -38,8 +38,9 @@ record CellFormat(
     private static final int DIGITS = 15;
 
     /**
-     * The minimum number of decimal places that rounding leaves. A large amount keeps more than 15 significant digits
-     * if necessary, unless two or three places already give the same {@code double}.
+     * The minimum number of decimal places that remain when a stored number is rounded. To keep that many, a large
+     * amount may retain more than 15 significant digits. Two or three places suffice if they give the same
+     * {@code double}.
      */
     private static final int DECIMALS_MIN = 4;
 
@@ -105,7 +106,8 @@ record CellFormat(
 
     /**
      * Parses a format code that may have several sections separated by semicolons. Only the first section is used,
-     * unless it has a condition. The others merely change how negative numbers, zero and text are displayed.
+     * unless that section has a condition. Without a condition, the other sections merely change how negative numbers,
+     * zero and text are displayed.
      */
     private static CellFormat of(String code, int conditionsLeft) {
         Matcher sections = SECTION.matcher(code);

@@ -6,8 +6,8 @@ public enum CellKind {
     /** A string, a date or a time. It is stored as a JSON string. */
     TEXT,
     /**
-     * A negative or fractional number in a cell that is formatted as text or as an identifier. It always has a decimal
-     * point, even if the text cells of its column use a decimal comma.
+     * A negative or fractional number in a cell that is formatted as text or as an identifier. Its decimal mark is
+     * always a point, even if the text cells of its column use a decimal comma.
      */
     NUMBER_AS_TEXT,
     /** A number, whose text is valid in JSON. */

@@ -52,8 +52,8 @@ public final class Sheet {
     private record CurrencyUse(int row, String currency) {}
 
     /**
-     * Maps each column index to the column's last amount that has a currency. {@link #otherCurrency} has the last
-     * amount before it in a different currency.
+     * Maps each column index to the row and currency of the column's last amount that has a currency.
+     * {@link #otherCurrency} holds the same for the last earlier amount in a different currency.
      */
     private final Map<Integer, CurrencyUse> lastCurrency = new HashMap<>();
 

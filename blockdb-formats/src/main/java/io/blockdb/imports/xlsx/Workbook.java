@@ -319,8 +319,7 @@ public final class Workbook implements Closeable {
                         && xml.attribute("fullCalcOnLoad").matches("1|true")
                         && hasFormulas
                         && !uncalculated) {
-                    throw uncalculatedSheet(); // This flag comes after the cells, whose stale results were already
-                    // used.
+                    throw uncalculatedSheet(); // This flag follows the cells, so they are already read.
                 }
             });
         } finally {
@@ -428,7 +427,7 @@ public final class Workbook implements Closeable {
         }
         if (value == null || (value.isEmpty() && !type.equals("str")) || (formula != null && uncalculated)) {
             if (fillsOthers) {
-                throw uncalculatedSheet(); // The formula's other result cells would pass for plain or empty ones.
+                throw uncalculatedSheet(); // The formula's other result cells would look like plain cells.
             }
             return formula == null
                     ? new Sheet.Cell(CellKind.EMPTY, "")

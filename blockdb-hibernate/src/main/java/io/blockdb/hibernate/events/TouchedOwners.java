@@ -20,11 +20,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks one transaction's writes to a collection table without a usable primary key, in which all rows of an owning
- * entity form a single ledger record.
+ * Tracks one transaction's writes to a collection table without a usable primary key. In such a table, all rows of an
+ * owning entity form a single ledger record.
  *
  * <p>The caller locks the owner's row, which excludes other Hibernate sessions. That lock does not block inserts by
- * plain SQL, so this class detects those by comparing the number of new rows with the number that Hibernate has
+ * plain SQL. This class detects such inserts by comparing the number of new rows with the number that Hibernate has
  * written.
  */
 final class TouchedOwners {
@@ -68,8 +68,8 @@ final class TouchedOwners {
 
         /**
          * Reads the owner's rows before Hibernate writes them, and locks them unless the write only inserts. For
-         * inserts, locking is deferred: InnoDB would take a gap lock between two owners' rows, and two transactions
-         * that both insert into that gap would deadlock.
+         * inserts, locking is deferred until a later write or the commit. InnoDB would otherwise take a gap lock
+         * between two owners' rows, and two transactions that both insert into that gap would deadlock.
          */
         void beforeWrite(CollectionWrite write) throws SQLException {
             if (before == null && !write.onlyInserts()) {

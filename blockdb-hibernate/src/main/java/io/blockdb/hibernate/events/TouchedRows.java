@@ -130,8 +130,9 @@ final class TouchedRows {
      * @param many whether a selector can match several rows
      */
     private Collection<Row> readFirst(List<Selector> rows, boolean many) throws SQLException {
-        // First resolve the keys of this transaction's own inserts, so that they are not mistaken for existing rows. A
-        // different selector can match them, by their owner or by an id in another letter case.
+        // First resolve the keys of this transaction's own inserts, so that those rows are not mistaken for existing
+        // rows. The following query can match them with a different selector, such as their owner or their id in
+        // another letter case.
         if (!unread.isEmpty()) {
             session.sendBatch();
             read(unread, Lock.NONE).keySet().forEach(key -> before.putIfAbsent(key, Optional.empty()));
@@ -139,8 +140,8 @@ final class TouchedRows {
         }
         Map<String, Row> found = read(rows, Lock.WAIT);
         if (many || found.size() < rows.size()) {
-            // Repeat the query. If it had to wait for a lock, it missed the rows that were inserted meanwhile, which
-            // Hibernate's write would still affect.
+            // Repeat the query. If the first query had to wait for a lock, it missed any rows that were inserted
+            // meanwhile, and Hibernate's write would still affect those rows.
             found = read(rows, Lock.WAIT);
         }
         found.forEach((key, row) -> before.putIfAbsent(key, Optional.of(row.hashes())));

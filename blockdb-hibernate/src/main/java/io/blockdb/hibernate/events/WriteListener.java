@@ -59,9 +59,9 @@ final class WriteListener
     private final Set<String> warned = ConcurrentHashMap.newKeySet();
 
     /**
-     * The row tracker of each transaction coordinator, which is shared by sessions that share a connection. Keys and
-     * values are weak references. The coordinator keeps its tracker alive as an observer, so an abandoned session leaks
-     * nothing.
+     * Maps each Hibernate transaction coordinator to its {@link TransactionRows}. Sessions that share a connection
+     * share a coordinator. Keys and values are weak references, so an abandoned session leaks nothing. Each value stays
+     * alive because it is registered as an observer of its coordinator.
      */
     private final Map<TransactionCoordinator, WeakReference<TransactionRows>> transactions =
             Collections.synchronizedMap(new WeakHashMap<>());
@@ -218,8 +218,8 @@ final class WriteListener
             CollectionWrite write)
             throws SQLException {
         if (rows.isByOwner(table.table())) {
-            // Lock the owner's primary row, if its entity has a recorded table. An event without the owner object names
-            // the class that declares the collection, which may have no table.
+            // Lock the owner's primary row, if the owner's entity has a recorded table. It may have none: an event
+            // without the owner object names only the class that declares the collection.
             boolean isNew = false;
             for (EntityTable ofOwner :
                     mapping.ofEntity(entity).stream().limit(1).toList()) {
@@ -273,9 +273,9 @@ final class WriteListener
     }
 
     /**
-     * Logs a warning, once per subject and kind of session, about a write that cannot be recorded. The write proceeds
-     * like one in native SQL. Rejecting it would break the application, and the relay's comparison keeps it from being
-     * attributed to the wrong user.
+     * Logs a warning about a write that cannot be recorded, once per subject and kind of session. The write proceeds
+     * unrecorded, like a write in native SQL, because rejecting it would break the application. The outbox relay
+     * detects the change later, so it is not attributed to the wrong user.
      */
     private void warnOfUnrecorded(String subject, String writer) {
         if (warned.add(subject + writer)) {

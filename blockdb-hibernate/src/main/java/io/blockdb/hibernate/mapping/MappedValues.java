@@ -24,8 +24,7 @@ final class MappedValues {
             implements Parameter {
         @Override
         public void bind(PreparedStatement statement, int index) throws SQLException {
-            @SuppressWarnings(
-                    "unchecked") // The same JDBC mapping has produced this value, so its binder accepts the type.
+            @SuppressWarnings("unchecked") // The same JDBC mapping has produced the value.
             ValueBinder<Object> binder = (ValueBinder<Object>) type.getJdbcValueBinder();
             binder.bind(statement, value, index, session);
         }

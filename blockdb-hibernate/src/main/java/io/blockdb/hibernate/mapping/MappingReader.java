@@ -221,7 +221,7 @@ final class MappingReader {
 
     /**
      * Rejects an entity whose {@code @SQLDelete} is a soft delete that sets only unrecorded columns. Such a delete
-     * would leave the ledger record unchanged, and no comparison could detect it.
+     * would leave the ledger record unchanged, and no comparison of rows with records could detect the delete.
      */
     private void requireVisibleDelete(PersistentClass entity) {
         List<EntityTable> tables = entities.getOrDefault(entity.getEntityName(), List.of());
@@ -255,8 +255,8 @@ final class MappingReader {
     }
 
     /**
-     * Registers a one-to-many association as a writer of its elements' recorded tables. The association writes those
-     * rows if it owns their foreign key, or stores their list index or map key.
+     * Registers a one-to-many association as a writer of the recorded tables that store its elements. The association
+     * writes an element's row if it owns the row's foreign key, or stores a list index or map key in the row.
      */
     private void addAssociation(Collection collection, PersistentClass element) {
         boolean writesIndex = collection instanceof org.hibernate.mapping.Map map

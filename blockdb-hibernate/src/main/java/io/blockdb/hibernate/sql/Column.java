@@ -128,7 +128,7 @@ record Column(
 
     /**
      * Returns the SQL for a parameter that is compared with this column. An entity's id may be more precise than its
-     * column, so the parameter is cast to round it just as the insert did.
+     * column, so the parameter gets a CAST that rounds it just as the insert did.
      */
     String placeholder(Parameter value) {
         return roundedType == null || value instanceof TextParameter

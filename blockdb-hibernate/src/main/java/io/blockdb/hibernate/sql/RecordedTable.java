@@ -33,7 +33,7 @@ public final class RecordedTable {
      * Describes the entity that owns the collection stored in this table.
      *
      * @param columns the columns of the collection table that hold the owner's id, in the order of the owner table's
-     *     {@link #key}
+     *     {@link RecordedTable#key()}
      * @param tables the tables that may hold the owner's row. There are several with table-per-class inheritance
      */
     public record Owner(List<String> columns, List<RecordedTable> tables) {}
@@ -118,8 +118,8 @@ public final class RecordedTable {
                             + ". Without one, BlockDB scans this table for each"
                             + " change of a collection, which also makes SERIALIZABLE transactions fail");
         }
-        // All rows of an owner form one record. Order its key columns like the owner's, so that both records have the
-        // same key.
+        // All rows of an owner form one record. Order that record's key columns like those of the owner's table, so
+        // that it has the same key as the owner's record.
         RecordedTable first = owner.tables.get(0);
         List<String> ofOwner = first.reader(queries).keyColumns().stream()
                 .map(column -> owner.columns.get(first.key.indexOf(column)))

@@ -138,8 +138,8 @@ final class BerValue {
     }
 
     /**
-     * Consumes and returns an optional BOOLEAN, or returns false if the next value is not one. DER omits the default
-     * FALSE, but some encoders write it.
+     * Consumes and returns an optional BOOLEAN, or returns false if the next value has another type. DER omits the
+     * default FALSE, but some encoders write it.
      */
     boolean flag() throws MalformedException {
         return at(BOOLEAN) && !Arrays.equals(next().content(), new byte[1]);

@@ -54,22 +54,24 @@ public record Bundle(List<Part> parts) {
         }
 
         /**
-         * Returns a copy of this part that also proves the entry directly before its writes, and thereby where their
-         * batch begins.
+         * Returns a copy of this part that also proves the entry directly before the transaction's writes. That entry
+         * shows where the batch of those writes begins.
          *
          * @param before a valid receipt of that preceding entry, which must be in the same block
          */
         public Part withPrevious(Receipt before) {
             long size = outcome.blockHeader().entryCount();
-            // Replace the hashes to the left of the range. There is one for each set bit of the range's first index.
+            // Replace the hashes to the left of the range. There is one such hash for each set bit of the range's first
+            // index.
             List<Hash> wider = new InclusionProof(before.entryIndex(), size, before.entryPath()).leftSiblings();
             wider.addAll(path.subList(Long.bitCount(before.entryIndex() + 1), path.size()));
             return new Part(outcome, before.entry(), entries, wider);
         }
 
         /**
-         * Builds the part for a transaction's outcome from the block that contains it. For a plain commit, the part
-         * includes the preceding entry of the block, if there is one.
+         * Builds the part for a transaction's outcome from the block that contains the outcome. For a plain commit (see
+         * {@link BundleVerifier#isPlainCommit}), the part also includes the block's entry before the writes, if there
+         * is one.
          *
          * @param outcome a valid receipt of an entry in {@code _tx}
          * @param block leaf data of all entries of the outcome's block

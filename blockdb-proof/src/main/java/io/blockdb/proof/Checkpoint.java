@@ -80,7 +80,7 @@ public final class Checkpoint {
     }
 
     /**
-     * Signs the checkpoint of a state proof, which has the confirmation of a table's root as its extension line.
+     * Signs the checkpoint of a state proof. The checkpoint's extension line is the confirmation of a table's root.
      * Otherwise behaves like {@link #sign(VerifierKey, long, Hash, KeyHolder)}.
      */
     public static Checkpoint sign(
@@ -180,7 +180,7 @@ public final class Checkpoint {
     }
 
     /**
-     * Returns this checkpoint with the signature lines of {@code other} added, except those that it already has.
+     * Returns this checkpoint with the signature lines of {@code other} added, omitting duplicates.
      *
      * @throws IllegalArgumentException if the signed texts differ, or there would be more than 64 signatures
      */

@@ -34,7 +34,10 @@ public final class CheckpointVerifier {
     private final int threshold;
     private final Map<VerifierKey, KeyEnd> ends;
 
-    /** Decides about checkpoints that need a retired key to reach the threshold. Null if only current keys count. */
+    /**
+     * Decides whether to accept checkpoints that need a retired key to reach the threshold. Null if only current keys
+     * count.
+     */
     private final @Nullable RetiredKeyPolicy policy;
 
     /**
@@ -49,8 +52,8 @@ public final class CheckpointVerifier {
     private final List<Object> locks;
 
     /**
-     * The end of a retired key's validity according to a key list. The key counts only for checkpoints that are a
-     * prefix of this tree.
+     * The end of a retired key's validity according to a key list, given as the size and root of a ledger tree. The key
+     * counts only for checkpoints whose tree is a prefix of that tree.
      *
      * @param size the number of blocks for which the key is valid
      * @param root the Merkle root of those blocks
@@ -59,7 +62,7 @@ public final class CheckpointVerifier {
      */
     public record KeyEnd(long size, Hash root, boolean stolen) {
         /**
-         * Checks that a checkpoint's tree is a prefix of the tree at which the key ends.
+         * Checks that a checkpoint's tree is a prefix of the tree at which the retired key's validity ends.
          *
          * @throws ProofException if the consistency proof does not show that
          */
@@ -79,7 +82,7 @@ public final class CheckpointVerifier {
     public interface RetiredKeyPolicy {
         /**
          * Returns whether a consistency proof shows that the checkpoint's tree is a prefix of the larger tree at which
-         * a retired key ends.
+         * a retired key's validity ends.
          *
          * @return false if no proof is available
          * @throws ProofException if the available proof is invalid
@@ -182,8 +185,8 @@ public final class CheckpointVerifier {
     }
 
     /**
-     * Returns the distinct trees at which this ledger's retired keys end, smallest first. The list is empty without a
-     * key list.
+     * Returns the distinct trees at which the validity of this ledger's retired keys ends, smallest first. The list is
+     * empty without a key list.
      */
     public List<KeyEnd> ends() {
         return endsOf(keys()).toList();
@@ -246,9 +249,9 @@ public final class CheckpointVerifier {
     }
 
     /**
-     * Returns the tree to which a consistency proof must lead from a checkpoint that retired keys have signed: the
-     * smallest of their ends that covers the checkpoint. Returns null if there is no such end, in which case no proof
-     * can help.
+     * Returns the tree to which a consistency proof must lead before a checkpoint signed by retired keys can be
+     * accepted. This is the smallest {@link KeyEnd} of those keys that covers the checkpoint. Returns null if none
+     * covers it, in which case no proof can help.
      *
      * @throws ProofException if a signature is invalid, or the checkpoint belongs to another ledger
      */
@@ -272,8 +275,8 @@ public final class CheckpointVerifier {
     }
 
     /**
-     * Counts the signers that own at least one of the given keys that passes the filter. A signer with several such
-     * keys counts once.
+     * Counts the signers that own a key that is in {@code keys} and passes the filter. A signer with several such keys
+     * counts once.
      */
     private int count(List<VerifierKey> keys, Predicate<VerifierKey> filter) {
         int count = 0;
@@ -288,7 +291,8 @@ public final class CheckpointVerifier {
     }
 
     /**
-     * Builds the exception for a checkpoint below the threshold, which explains which signatures do not count and why.
+     * Builds the exception for a checkpoint with too few valid signatures. Its message explains which signatures do not
+     * count, and why.
      */
     private ProofException belowThreshold(Checkpoint checkpoint, List<VerifierKey> signed) {
         int count = count(signed, key -> policy == null ? !ends.containsKey(key) : !endsBefore(key, checkpoint));
@@ -319,8 +323,8 @@ public final class CheckpointVerifier {
     }
 
     /**
-     * Returns the keys that signed a checkpoint which {@link #verify} has accepted, except keys that ended before its
-     * last block.
+     * Returns the keys that signed a checkpoint which {@link #verify} has accepted. Retired keys whose validity ends
+     * before the checkpoint's last block are omitted.
      *
      * @throws IllegalArgumentException if the checkpoint is not valid
      * @hidden

@@ -12,8 +12,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commit record of a transaction in a sharded cluster: the value of its entry in {@code _tx} of its home ledger,
- * which decides the two-phase commit (LEDGER.md, section Shards).
+ * The commit record of a transaction in a sharded cluster, which decides its two-phase commit (LEDGER.md, section
+ * Shards). It is the value of the transaction's entry in {@code _tx} of the coordinating ledger, called the home
+ * ledger.
  *
  * @param entries the number of entries that the transaction wrote in the home ledger; they directly precede the commit
  *     record
@@ -27,7 +28,8 @@ public record CommitRecord(int entries, Hash digest, List<Part> parts) {
             Pattern.compile("\"ledger\":\"([0-9a-f]{32})\",\"prepared\":([0-9]{1,16})," + ENTRIES);
 
     /**
-     * The part of a transaction that is prepared in a ledger other than its home.
+     * The part of a transaction that is prepared in a participant ledger, that is, in a ledger other than the one that
+     * stores the commit record.
      *
      * @param ledger the participant's ledger
      * @param prepared sequence of the entry in that ledger that completed the prepare step

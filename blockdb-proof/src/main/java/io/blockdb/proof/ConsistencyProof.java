@@ -85,7 +85,7 @@ public record ConsistencyProof(long oldSize, long newSize, List<Hash> path) {
 
     private boolean provesGrowth(Hash oldRoot, Hash newRoot) {
         // Both trees contain the perfect subtrees at the old tree's right edge, so the walk starts at the root of the
-        // smallest.
+        // smallest such subtree.
         int shift = Long.numberOfTrailingZeros(oldSize);
         long fn = (oldSize - 1) >>> shift;
         long sn = (newSize - 1) >>> shift;

@@ -172,8 +172,8 @@ final class Ed25519 {
         if (y.compareTo(P) >= 0) {
             return "public key is not encoded canonically";
         }
-        // The curve is -x² + y² = 1 + d x² y², so x² = u / v, which is a square if and only if u v is one. v is never
-        // 0.
+        // The curve is -x² + y² = 1 + d x² y², so x² = u / v, where v is never 0. That quotient is a square if and only
+        // if the product u v is a square.
         BigInteger y2 = y.multiply(y).mod(P);
         BigInteger u = y2.subtract(BigInteger.ONE).mod(P);
         BigInteger v = D.multiply(y2).add(BigInteger.ONE).mod(P);

@@ -74,7 +74,7 @@ public final class Keyring {
     }
 
     /**
-     * Returns the keys of all ledgers that the key list, if any, has not retired.
+     * Returns the current keys of all ledgers: every key that a key list has not retired.
      *
      * @hidden
      */
@@ -112,9 +112,9 @@ public final class Keyring {
     }
 
     /**
-     * Returns a keyring that also trusts the block-0 key of each shard for which this keyring has no key. Returns this
-     * keyring unchanged if the threshold is above 1, which a single key cannot reach, or if a key list has retired any
-     * key, because a block-0 key may then be retired too.
+     * Returns a keyring that also trusts each shard's first key (the key in its block 0), for the shards of which this
+     * keyring has no key. Returns this keyring unchanged in two cases: if the threshold is above 1, which a single key
+     * cannot reach, or if a key list has retired any key, because a shard's first key may then be retired too.
      *
      * @param proved a shard layout whose receipt the caller has verified
      */

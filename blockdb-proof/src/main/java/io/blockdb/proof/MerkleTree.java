@@ -10,7 +10,7 @@ import java.util.List;
  * the largest power of two below n. A node without a sibling is not duplicated: its hash moves up unchanged.
  *
  * <p>The static methods hash leaves and whole trees. An instance is the right edge (frontier) of a growing tree. It
- * keeps one hash for each perfect subtree, that is for each 1 bit of {@link #size}, so it can compute the root after
+ * keeps one hash for each perfect subtree, that is for each 1 bit of {@link #size()}, so it can compute the root after
  * every leaf with O(log n) memory. The ledger tree is maintained like this.
  *
  * <p>Threading: the static methods are thread-safe. An instance is not.

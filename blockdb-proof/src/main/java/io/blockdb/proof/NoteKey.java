@@ -80,8 +80,8 @@ public final class NoteKey {
     }
 
     /**
-     * Parses a key in a witness policy, which must have the given signature type or an unknown one. A key of an unknown
-     * type never counts as having signed.
+     * Parses a key in a witness policy. The key must have either the given signature type, or a type that this release
+     * does not know. A key of an unknown type never counts as having signed.
      */
     static NoteKey ofPolicy(String text, byte type) throws MalformedException {
         return parse(text, type, true);

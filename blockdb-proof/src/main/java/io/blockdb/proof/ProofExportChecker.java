@@ -46,8 +46,8 @@ public final class ProofExportChecker {
     private static final int SEQUENCES_SHOWN = 10;
 
     /**
-     * The keys of several ledgers, from which the export's first line selects {@link #trusted}. Null if the caller
-     * supplied the verifier of a single ledger.
+     * The keys of several ledgers. The export's first line names its ledger, and thereby selects {@link #trusted} from
+     * these keys. Null if the caller supplied the verifier of a single ledger.
      */
     private final @Nullable Keyring keyring;
 
@@ -377,8 +377,8 @@ public final class ProofExportChecker {
     }
 
     /**
-     * Checks the line that lists the keys for human readers, which must match the keys in the ledger. Also checks the
-     * total entry count, and that every missing value was erased.
+     * Checks the export's line of public keys, which is meant for human readers and must match the keys in the ledger.
+     * Also checks the total entry count, and that every missing value was erased.
      */
     private void keys(JsonReader in) throws MalformedException, ProofException {
         field(in, true, "keys");

@@ -26,8 +26,8 @@ public final class SavedText {
     private static final String DASH = "(?:(?:[-?]|[^ -~\\n]){1,9} |[^ -~\\n]{1,9})";
 
     /**
-     * Matches the key name in the signature line of a ledger, a time stamp or a witness. The following space may be
-     * lost, so a lookahead for the base64 signature finds the name's end.
+     * Matches the key name in the signature line of a ledger, a time stamp or a witness. The space after the name may
+     * have been lost, so the name's end is found by a lookahead for the base64 signature.
      */
     private static final String NAME = "([!-~]{1,999}?/[0-9a-f]{32}(?=\\h*[A-Za-z0-9+/]{91}=)|rfc3161(?=\\h*AAAAA)"
             + "|[!-\\[\\]-~]{1,200}?(?=\\h*[A-Za-z0-9+/]{102}==))";

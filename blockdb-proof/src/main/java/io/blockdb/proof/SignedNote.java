@@ -221,7 +221,7 @@ public final class SignedNote {
         return treeSize;
     }
 
-    /** Returns the Merkle root of the log's first {@link #treeSize} leaves. */
+    /** Returns the Merkle root of the log's first {@link #treeSize()} leaves. */
     public Hash root() {
         return root;
     }

@@ -29,8 +29,8 @@ public final class SigningKey implements KeyHolder {
     private static final String PEM_END = "-----END PRIVATE KEY-----";
 
     /**
-     * The number of signatures that the JDK makes before an {@link Accelerator} is loaded. Loading one takes about as
-     * long as these signatures.
+     * The number of signatures that the JDK makes before an {@link Accelerator} is loaded. Loading the accelerator
+     * takes about as long as making that many signatures.
      */
     private static final int SIGNATURES_BEFORE_ACCELERATOR = 200;
 

@@ -182,8 +182,8 @@ public final class StateQuestion {
 
     /**
      * Returns whether {@code next} is a well-formed cursor between {@code after} and the end of the query. Unless all
-     * revisions are selected, a cursor must be a whole label: a page break among a key's revisions would let an old
-     * revision pass as the newest.
+     * revisions are selected, a cursor must be just an encoded key ({@link StateTree#label}), so that pages break only
+     * between keys. A break among a key's revisions would let an old revision pass as the newest.
      */
     private boolean isCursor(byte[] next, byte[] after) {
         int label = StateTree.labelLength(next);

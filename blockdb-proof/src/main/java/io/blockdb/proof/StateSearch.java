@@ -36,7 +36,10 @@ public final class StateSearch {
     private final byte[] high;
     private final long at;
     private final boolean history;
-    /** The labels of the keys whose newest matching revision has been found, so that older revisions are skipped. */
+    /**
+     * The encoded keys ({@link StateTree#label}) whose newest matching revision has been found, so that their older
+     * revisions are skipped.
+     */
     private final Set<byte[]> settled = new TreeSet<>(Arrays::compareUnsigned);
 
     private final NavigableMap<byte[], byte[]> found = new TreeMap<>(Arrays::compareUnsigned);
@@ -81,8 +84,8 @@ public final class StateSearch {
     }
 
     /**
-     * Returns all positions and separators that a page discloses, including those of neighbouring keys outside the
-     * query.
+     * Returns all key material that a page discloses: the sort keys of leaves, and the separators of interior nodes.
+     * This includes neighbouring keys outside the query.
      */
     public static List<byte[]> shownBy(StateProof page, StateQuestion question, long at) throws ProofException {
         StateSearch search = new StateSearch(question, page.next(), at);
@@ -92,12 +95,15 @@ public final class StateSearch {
         return search.shown;
     }
 
-    /** Returns the entry hashes of the matching leaves found so far, keyed by position. */
+    /**
+     * Returns the entry hashes of the matching leaves found so far, keyed by their sort keys
+     * ({@link StateTree#position}).
+     */
     public NavigableMap<byte[], byte[]> found() {
         return Collections.unmodifiableNavigableMap(found);
     }
 
-    /** Searches the next run as the prover, and returns the transcript of that search. */
+    /** Searches the table's next Merkle search tree (run) as the prover, and returns the transcript of that search. */
     public byte[] transcribe(Tree run) throws IOException {
         ByteWriter transcript = new ByteWriter(1024);
         transcribe(run, BOTTOM, StateTree.TOP, transcript);
@@ -122,7 +128,8 @@ public final class StateSearch {
     }
 
     /**
-     * Replays the search of the next run on its transcript as the verifier, and returns the recomputed hash of the run.
+     * Replays the search of the table's next Merkle search tree (run) as the verifier, reading the nodes from the
+     * prover's transcript. Returns the recomputed hash of that tree.
      */
     byte[] replay(byte[] transcript) throws ProofException {
         ByteBuffer rest = ByteBuffer.wrap(transcript);
@@ -205,7 +212,7 @@ public final class StateSearch {
     }
 
     /**
-     * Returns whether two runs contained a matching leaf at the same position, which proves that the signed root is
+     * Returns whether the same entry was found in two of the table's search trees, which proves that the signed root is
      * false.
      */
     boolean hasDoubled() {

@@ -19,18 +19,22 @@ import java.util.List;
  */
 @Internal
 public final class StateTree {
-    /** The length in bytes of the suffix of a position: the entry's height and sequence, 8 bytes each. */
+    /**
+     * The length in bytes of the suffix of an entry's sort key ({@link #position}): the entry's height and sequence, 8
+     * bytes each.
+     */
     public static final int PLACE_LENGTH = 16;
 
     /**
-     * The maximum number of bytes of the escaped key in a label. A longer key is truncated, and its hash is appended.
+     * The maximum number of bytes of the escaped key in an encoded key ({@link #label}). A longer key is truncated, and
+     * its hash is appended.
      */
     public static final int ESCAPED_MAX = 200;
 
-    /** The maximum length of a position in bytes. */
+    /** The maximum length of an entry's sort key ({@link #position}), in bytes. */
     public static final int POSITION_MAX = ESCAPED_MAX + Hash.LENGTH + PLACE_LENGTH;
 
-    /** A sentinel that sorts after every position. Must not be modified. */
+    /** A sentinel that sorts after the sort key ({@link #position}) of every entry. Must not be modified. */
     static final byte[] TOP = pastAll(new byte[0]);
 
     static final byte RECORD = 2;
@@ -44,8 +48,8 @@ public final class StateTree {
     private StateTree() {}
 
     /**
-     * The range of a table's entries that form one run, from {@code first} (inclusive) to {@code end} (exclusive). The
-     * table's entries are numbered from 0 in ledger order.
+     * The range of a table's entries that form one run (Merkle search tree), from {@code first} (inclusive) to
+     * {@code end} (exclusive). The table's entries are numbered from 0 in ledger order.
      */
     public record Span(long first, long end) {
         /** Returns the number of entries in the run. */
@@ -55,8 +59,8 @@ public final class StateTree {
     }
 
     /**
-     * Splits a table with the given number of entries into its runs, oldest first. The split depends only on that
-     * number.
+     * Splits a table with the given number of entries into its runs (Merkle search trees), oldest first. The split
+     * depends only on that number.
      */
     public static List<Span> schedule(long entries) {
         List<Span> runs = new ArrayList<>();
@@ -92,8 +96,9 @@ public final class StateTree {
     }
 
     /**
-     * Returns a key's label: the escaped key terminated by two zero bytes or, if that exceeds 200 bytes, its first 200
-     * bytes and the key's hash. No label is a prefix of another.
+     * Returns a key's label, which is a prefix-free encoding of the key. The label is the escaped key terminated by two
+     * zero bytes. If that would exceed 200 bytes, the label is the first 200 of those bytes, followed by the key's
+     * hash.
      */
     public static byte[] label(byte[] key) {
         byte[] escaped = escape(key, ESCAPED_MAX);

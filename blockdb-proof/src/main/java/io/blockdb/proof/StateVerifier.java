@@ -114,8 +114,8 @@ public final class StateVerifier {
 
     private static void checkShard(StateQuestion question, StateRoot root) throws ProofException {
         if (question.isAboutOneKey()) {
-            // Clamping does not change the result: with at least as many shards as the 1,024 slots, the shard equals
-            // the slot.
+            // Clamping the shard count does not change the result. Keys hash to 1,024 slots, so with that many shards
+            // or more, the shard number equals the slot.
             int shards = (int) Math.min(root.shards(), Integer.MAX_VALUE);
             int home = ShardLayout.shardOf(question.table(), question.key(), shards);
             if (home != root.shard()) {

@@ -128,8 +128,9 @@ public final class TimeStamp {
     }
 
     /**
-     * Collects the X.509 certificates of the response. Skips attribute certificates and those that the JDK cannot
-     * parse, which some authorities include. If a skipped certificate is needed, verification fails later.
+     * Collects the X.509 certificates of the response. Some authorities also include attribute certificates, or
+     * certificates that the JDK cannot parse, and these are skipped. If a skipped certificate is needed, verification
+     * fails later.
      */
     private void readCertificates(BerValue list) throws MalformedException {
         while (list.hasNext()) {

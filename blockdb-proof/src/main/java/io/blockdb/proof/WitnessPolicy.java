@@ -21,7 +21,10 @@ public final class WitnessPolicy {
     private final List<NoteKey> logs = new ArrayList<>();
     private final Map<String, NoteKey> witnesses = new LinkedHashMap<>();
 
-    /** The groups by name, in definition order. A group follows its members, so one pass evaluates them all. */
+    /**
+     * The groups by name, in definition order. A group is defined after its members, so one pass in this order
+     * evaluates all groups.
+     */
     private final Map<String, Group> groups = new LinkedHashMap<>();
 
     private @Nullable Group quorum;
@@ -35,8 +38,8 @@ public final class WitnessPolicy {
     private WitnessPolicy() {}
 
     /**
-     * Parses a C2SP tlog-policy, or a list of witness keys separated by white space, all of which must then have
-     * cosigned. A key of an unknown type, such as ML-DSA, counts as not having signed.
+     * Parses a C2SP tlog-policy, or a list of witness keys separated by white space. With such a list, every listed
+     * witness must have cosigned. A key of an unknown type, such as ML-DSA, counts as not having signed.
      *
      * @throws MalformedException if the text is neither a policy nor a list of keys; the message names the line
      */

@@ -14,9 +14,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Proved gets with bounded staleness. Periodically, one get reads the current state and records its block count. Within
- * the permitted age, the other gets accept any state with at least that many blocks, so the server need not sign anew.
- * The age is measured by this machine's monotonic clock, not by the server.
+ * Proved gets with bounded staleness. Periodically, one get reads the current state and records its block count. Until
+ * that count is older than the permitted age, other gets accept any state with at least that many blocks, so the server
+ * need not sign a new state. The age is measured by this machine's monotonic clock, not by the server.
  *
  * <p>Threading: thread-safe.
  */

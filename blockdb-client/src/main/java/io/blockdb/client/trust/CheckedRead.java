@@ -83,10 +83,10 @@ public abstract sealed class CheckedRead implements Answer permits ReceiptRead, 
     public abstract String evidence();
 
     /**
-     * Adds a checked revision to the result, unless it is a delete or has expired and such rows are not requested. If
-     * its value is missing, looks for the receipt of an erasure.
+     * Adds a checked revision to the result. A delete or an expired entry is left out, unless such rows are requested.
+     * If the revision's value is missing, this method looks for the receipt of an erasure.
      *
-     * @param salted whether the entry has a salt. Without one, its value cannot have been erased
+     * @param salted whether the entry has a salt. Without a salt, its value cannot have been erased
      */
     final void add(LedgerId ledger, ProvedRevision revision, boolean salted) {
         last = revision;
@@ -189,8 +189,8 @@ public abstract sealed class CheckedRead implements Answer permits ReceiptRead, 
     }
 
     /**
-     * Returns the most recently checked revision, or null if there is none. It may be a delete or an expired entry that
-     * is not a row, which explains why a key is absent.
+     * Returns the most recently checked revision, or null if there is none. It may be a delete or an expired entry.
+     * Such a revision is normally not returned as a row, but explains why a key is absent.
      */
     public final @Nullable ProvedRevision last() {
         return last;

@@ -54,7 +54,8 @@ public final class DiffRead {
     private final Findings findings;
     private final Instant now;
     /**
-     * Which fields of the {@code where} condition could not be compared in some values. These are not recording gaps.
+     * The statistics about fields of the {@code where} condition that could not be compared in some values. Despite the
+     * name, these are not recording gaps.
      */
     private DiffTotals gaps = DiffTotals.NONE;
 
@@ -72,7 +73,7 @@ public final class DiffRead {
 
     /**
      * Whether the period has an entry by a principal that matches none of the query's authors. If the query gives an
-     * author by name, that principal might be the one meant.
+     * author by name, that name might refer to this principal, because entries contain only ids.
      */
     private boolean skippedOtherPrincipal;
 
@@ -153,8 +154,9 @@ public final class DiffRead {
     }
 
     /**
-     * Pages through the server's unverified list of changes, checks its key range and order, and passes each change to
-     * the consumer. Returns the totals that the server reports, which include the fields that it could not compare.
+     * Pages through the server's unverified list of changes, checks each change's key range and order, and passes it to
+     * the consumer. Returns the statistics that the server reports, which include the fields that the server could not
+     * compare.
      */
     private DiffTotals hints(DiffQuery request, Consumer<RecordChange> hints) {
         DiffTotals reported = DiffTotals.NONE;
@@ -199,8 +201,8 @@ public final class DiffRead {
     }
 
     /**
-     * Rejects a diff that omits entries attributed to several users or references. A verdict cannot carry that warning,
-     * and would wrongly suggest that the user made no other changes.
+     * Rejects a diff for one author that would omit entries attributed to several users or references at once. A
+     * verdict has no way to warn of this, so the result would wrongly suggest that the author made no other changes.
      */
     private static void rejectOmittedEntries(String warning) {
         throw new IllegalArgumentException("a verified list for this author could lack changes.  " + warning);
@@ -270,7 +272,8 @@ public final class DiffRead {
     public Verdict proved(Consumer<RecordChange> changes) {
         findings.leavesOpen(Caveat.ERASURES);
         findings.demandTimes();
-        // Fetch the server's list only for its checks, which reject an author given by name and omitted entries.
+        // Fetch the server's list of changes only so that hints() can reject the query: if it gives an author by name,
+        // or if entries would be omitted.
         if (!query.authors().isEmpty()) {
             hints(query, hint -> {});
         }

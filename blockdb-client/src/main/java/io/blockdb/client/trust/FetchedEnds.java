@@ -13,8 +13,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A policy for retired keys that fetches the consistency proof from a checkpoint to the tree at which its key was
- * retired. An honest server can always supply that proof, so a checkpoint is rejected without it.
+ * A policy for checkpoints signed by a retired key. It fetches the consistency proof from the checkpoint to the ledger
+ * tree at which the key was retired. An honest server can always supply that proof, so a checkpoint is rejected if the
+ * proof is missing.
  *
  * <p>Threading: not thread-safe. An instance serves one client call.
  */

@@ -37,8 +37,9 @@ public final class KnownPrefixes {
     }
 
     /**
-     * Runs a checkpoint comparison that may fetch a proof, after those already in progress, whose proofs it may then
-     * reuse. If the wait exceeds {@link #WAIT_MILLIS} or is interrupted, the comparison runs concurrently instead.
+     * Runs a checkpoint comparison that may fetch a consistency proof. It first waits for the comparisons in progress,
+     * so that it can reuse the proofs that they fetch. If the wait exceeds {@link #WAIT_MILLIS} or is interrupted, the
+     * comparison runs concurrently instead.
      */
     public void inTurn(Runnable comparison) {
         boolean locked = false;
@@ -88,7 +89,7 @@ public final class KnownPrefixes {
 
     /**
      * Records that {@code newer} extends {@code older}, which the caller has verified. Drops the cached prefixes unless
-     * one of the two is the cached newest tree.
+     * one of the two checkpoints has the most recently verified tree.
      */
     public synchronized void add(Checkpoint older, Checkpoint newer) {
         if (!new Tree(older).equals(newest) && !new Tree(newer).equals(newest)) {

@@ -20,8 +20,8 @@ import java.util.TreeSet;
 
 /**
  * Merges the writes of late transactions into the pages of a proved read. A transaction is <i>late</i> if it commits
- * within a cross-shard snapshot, but writes entries in another shard after it. Those entries belong to the snapshot,
- * although its state proofs lack them.
+ * within a cross-shard snapshot, but its entries in another shard lie after the snapshot. Those entries belong to the
+ * snapshot, although the snapshot's state proofs lack them.
  *
  * <p>Threading: not thread-safe.
  */
@@ -78,8 +78,8 @@ public final class LateRows {
      * @throws ProofException if the receipt belongs to another entry
      */
     public void add(LateEntry entry, ProvedEntry receipt) throws ProofException {
-        // Compare table and key as well as the sequence: the checkpoints of the bundle and the receipt may not be
-        // proved consistent.
+        // Compare table and key as well as the sequence. The bundle and the receipt may have checkpoints that are not
+        // proved to belong to the same history.
         if (!receipt.checkpoint().origin().ledgerId().equals(entry.ledger())
                 || receipt.sequence() != entry.sequence()
                 || !entry.leaf().isOf(receipt.table())

@@ -45,15 +45,18 @@ final class ReadMoment {
     private @Nullable ProvedMoment provedMoment;
 
     /**
-     * The ids of the late transactions, which commit within the cross-shard snapshot but write after it. Null if the
-     * server's release cannot list them.
+     * The ids of the late transactions: those that commit within the cross-shard snapshot, but have entries after the
+     * snapshot. Null if the server's release cannot list them.
      */
     private @Nullable List<String> lateIds = List.of();
 
     /** The entries of the late transactions. Null until {@link #includes} first needs them. */
     private @Nullable List<ProvedMoment.LateEntry> lateEntries;
 
-    /** A late transaction: it commits within the cross-shard snapshot, and has the given entries after it. */
+    /**
+     * A late transaction: one that commits within the cross-shard snapshot, while the given entries lie after the
+     * snapshot.
+     */
     record Late(ProvedBundle bundle, List<ProvedMoment.LateEntry> entries) {}
 
     /**
@@ -180,8 +183,8 @@ final class ReadMoment {
             if (!e.isMissingMoment()) {
                 throw e;
             }
-            // Check for a rollback or fork first. That is a more serious explanation than a request for a missing
-            // block.
+            // Check for a rollback or fork first. Either would also explain the missing block, and is more serious than
+            // a wrong request.
             queriedLedgers.forEach(trusted::present);
             throw e;
         }
@@ -281,7 +284,10 @@ final class ReadMoment {
         lateIds = all.size() > 1 ? null : List.of();
     }
 
-    /** Fetches and checks the bundles of the late transactions, which commit within the snapshot but write after it. */
+    /**
+     * Fetches and checks the bundles of the late transactions: those that commit within the snapshot, but have entries
+     * after the snapshot.
+     */
     List<Late> late() {
         List<Late> all = new ArrayList<>();
         for (String id : lateIds == null ? List.<String>of() : lateIds) {

@@ -86,8 +86,9 @@ public final class ReceiptRead extends CheckedRead {
     }
 
     /**
-     * Checks that each queried ledger extends the trusted checkpoint, because the result may have no receipt that would
-     * show this. Does nothing for a read that is pinned to heights, which were already checked.
+     * Checks that each queried ledger extends the trusted checkpoint. An empty result has no receipt, so nothing else
+     * would reveal a fork or a rollback. Does nothing for a read that is pinned to heights, because those were already
+     * checked.
      */
     private void checkPresent() {
         for (LedgerId id : moment.heights().isEmpty() ? trusted.ledgersOf(question) : List.<LedgerId>of()) {
@@ -213,8 +214,8 @@ public final class ReceiptRead extends CheckedRead {
 
     /**
      * Returns the verified receipt of a listed entry. A receipt that came with the listing is fetched again if it is
-     * stale or lacks signatures, since a separate request can remedy both. So is the receipt of an erasable value,
-     * because the value may have been erased since the page arrived.
+     * stale or lacks signatures, since a separate request can remedy both. The receipt of an erasable value is always
+     * fetched again, because the value may have been erased since the page arrived.
      */
     private ProvedReceipt receiptOf(Hint hint) {
         Receipt sent = hint.receipt();

@@ -103,8 +103,9 @@ public final class StatePager implements Iterator<ProvedPage> {
     record Newest(TailedProof proof, TailVerifier.Result result) {}
 
     /**
-     * Fetches and checks the current state of one key. Call it instead of {@link #next} for such a query: the proof may
-     * have a tail of recent entries, so it need not wait for a new root.
+     * Fetches and checks the current state of one key. For such a query, call this method instead of {@link #next()}.
+     * The proof may then include the entries written since the table's latest root, so the server need not wait for a
+     * new root.
      */
     Newest newest() {
         LedgerId id = ledgers.remove();
@@ -118,8 +119,8 @@ public final class StatePager implements Iterator<ProvedPage> {
         ProvedTail tail = newest.result.tail();
         long size = newest.result.checkpoint().treeSize();
         if (shown != null && size != blocks.end()) {
-            // Cache the tail's consistency proofs. One of them usually starts at the trusted checkpoint, which saves a
-            // request.
+            // Cache the consistency proofs that came with the response. One of them usually starts at the trusted
+            // checkpoint, which saves the request for that proof.
             KnownPrefixes prefixes = trusted.prefixesOf(id);
             prefixes.offer(
                     new ConsistencyProof(newest.result.page().checkpoint().treeSize(), size, shown.rootPath()));

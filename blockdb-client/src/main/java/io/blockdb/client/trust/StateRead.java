@@ -24,8 +24,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A proved read, whose rows are derived from the pages of a state proof and so are the newest and complete. With
- * shards, it also merges in the entries of late transactions, which commit within the snapshot but write after it.
+ * A proved read. Its rows are derived from the pages of a state proof, and so are proved to be the newest and complete.
+ * With shards, it also merges in the entries of late transactions: those that commit within the snapshot, but have
+ * entries after the snapshot.
  *
  * <p>Threading: not thread-safe.
  */
@@ -40,14 +41,15 @@ public final class StateRead extends CheckedRead {
     private final AsOf cut;
 
     /**
-     * Rechecks the pages as an offline checker would without knowing the cross-shard snapshot, to find out whether the
-     * saved file must name it. Null unless a file is saved for a read of the current state of several shards.
+     * Rechecks the pages as an offline checker would that does not know the cross-shard snapshot. If that check fails,
+     * the saved proof file must name the snapshot. Null unless a read of the current state of several shards is being
+     * saved to a file.
      */
     private final @Nullable StatePages withoutCut;
 
     /**
-     * Whether the proof may include a tail of recent entries. Never true when saving a file, which has only plain pages
-     * so that every checker can read it.
+     * Whether the proof may include a tail: the entries written since the table's latest root. Never true when saving a
+     * proof file, because that file has only plain pages, so that every checker can read it.
      */
     private final boolean acceptsTail;
 
@@ -196,8 +198,9 @@ public final class StateRead extends CheckedRead {
     }
 
     /**
-     * Writes a page to the proof file. After the last page, appends the late transactions and the cross-shard snapshot,
-     * but only if the file is invalid without them, because older checkers reject those lines.
+     * Writes a page to the proof file. After the last page, it appends the late transactions and the cross-shard
+     * snapshot. Older checkers reject those extra lines, so they are written only if the file would be invalid without
+     * them.
      */
     private void save(StateProof page, Consumer<String> lines) {
         lines.accept(page.toJson());

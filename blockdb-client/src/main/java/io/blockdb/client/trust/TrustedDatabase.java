@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
 public final class TrustedDatabase {
     /**
      * The maximum number of transactions in {@link #crossShardWrites}, which bounds the bundles that a proved read
-     * fetches. When it is reached, the oldest transaction is dropped.
+     * fetches. When the limit is reached, the oldest transaction is dropped.
      */
     private static final int CROSS_SHARD_WRITES_MAX = 100;
 
@@ -239,8 +239,9 @@ public final class TrustedDatabase {
     }
 
     /**
-     * Returns the keys for checking a proof under the given demands. Cosignatures and time stamps are obtained only
-     * periodically, so their checkpoint may predate a key rotation. Retired keys then count, given a consistency proof.
+     * Returns the keys for checking a proof that must meet the given demands. Cosignatures and time stamps are obtained
+     * only periodically, so a checkpoint that has them may predate a key rotation. If either is demanded, retired keys
+     * therefore count too, given a consistency proof.
      */
     private Keyring keysFor(Demands demands) {
         return demands.witnessed() || demands.stamped()
@@ -427,8 +428,8 @@ public final class TrustedDatabase {
 
     /**
      * Records the heights at which this client's recent cross-shard transactions wrote in their participant shards, so
-     * that reads must include those writes. A commit response has only the height in the home shard, so this fetches
-     * each transaction's bundle.
+     * that reads must include those writes. A commit response has only the height in the coordinating shard, so this
+     * method fetches each transaction's bundle.
      */
     void learnBlocksOfParts() {
         List<String> transactions;
@@ -571,7 +572,7 @@ public final class TrustedDatabase {
         try {
             return cosignedIfNeeded(proof);
         } catch (StaleCheckpointException stale) {
-            // Requesting a checkpoint at least as new as the trusted one makes a lagging replica catch up, or report
+            // Request a checkpoint at least as new as the trusted one. That makes a lagging replica catch up, or report
             // that it cannot.
             newest(id);
             return cosignedIfNeeded(proof);

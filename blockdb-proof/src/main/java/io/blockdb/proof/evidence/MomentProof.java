@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record MomentProof(List<Ledger> ledgers, List<String> late, List<Header> headers) {
     /**
-     * The tolerance for a cross-shard snapshot at a given time, in microseconds. To be consistent, the snapshot may
-     * omit blocks whose timestamps are less than this much earlier than that time.
+     * The tolerance for a cross-shard snapshot at a requested time, in microseconds. To be consistent across shards,
+     * the snapshot may omit blocks whose timestamps lie within this interval before the requested time.
      */
     public static final long SLACK_MICROS = 2_000_000;
 
@@ -184,7 +184,7 @@ public record MomentProof(List<Ledger> ledgers, List<String> late, List<Header> 
 
     /**
      * Returns a block's verified timestamp in microseconds since the Unix epoch, from the receipt or else from
-     * {@link #headers}. Returns null if the proof has neither.
+     * {@link #headers}. Returns null if the proof has neither a receipt nor a header for the block.
      */
     private @Nullable Long timeOf(@Nullable Receipt receipt, long height, Checkpoint checkpoint) throws ProofException {
         if (receipt != null) {

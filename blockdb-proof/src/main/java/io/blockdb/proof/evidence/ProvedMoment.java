@@ -63,8 +63,8 @@ public record ProvedMoment(List<Ledger> ledgers, List<String> late) {
     }
 
     /**
-     * Returns the entries, of any table, that a cross-shard transaction wrote after this snapshot although it committed
-     * within it.
+     * Returns a cross-shard transaction's late entries, of any table. These are the entries that lie after this
+     * snapshot, although the transaction committed within the snapshot.
      *
      * @param id the transaction id for which the bundle was requested
      * @throws ProofException if the bundle belongs to another transaction, or its commit lies after the snapshot
@@ -78,12 +78,12 @@ public record ProvedMoment(List<Ledger> ledgers, List<String> late) {
     }
 
     /**
-     * Returns the entries that a transaction wrote after a cross-shard snapshot although it committed within it.
-     * Ledgers that are missing from {@code heights} contribute no entries.
+     * Returns a transaction's entries that lie after a cross-shard snapshot, although the transaction committed within
+     * the snapshot. Ledgers that are missing from {@code heights} contribute no entries.
      *
      * @param heights the height of the snapshot's last block in each ledger
-     * @throws ProofException if the commit lies after the snapshot, or {@code heights} lacks the transaction's home
-     *     ledger
+     * @throws ProofException if the commit lies after the snapshot, or {@code heights} lacks the ledger of the
+     *     transaction's commit record
      */
     public static List<LateEntry> lateEntries(Map<LedgerId, Long> heights, ProvedTransaction bundle)
             throws ProofException {

@@ -27,7 +27,8 @@ public record ProvedTail(Checkpoint count, long start, List<Entry> entries) {
     }
 
     /**
-     * Returns the range of blocks that this tail covers, which a later request passes to the server as already known.
+     * Returns the range of blocks that this tail covers. A later request sends this range, so that the server can omit
+     * the receipts that the client has already verified.
      */
     public TailedProof.Known blocks() {
         return new TailedProof.Known(start, count.treeSize());

@@ -124,8 +124,8 @@ public final class TailVerifier {
     }
 
     /**
-     * Checks that the signed count covers the queried table from block {@code start} to the end of its own tree, and is
-     * recent enough. Returns the counted number of entries.
+     * Checks that the signed entry count covers the queried table from block {@code start} to the last block of the
+     * checkpoint {@code signed}, and is recent enough. Returns the counted number of entries.
      */
     private static long counted(Checkpoint signed, StateQuestion question, long start) throws ProofException {
         EntryCount count = EntryCount.in(signed);
@@ -151,8 +151,9 @@ public final class TailVerifier {
     }
 
     /**
-     * Returns the previously verified entries from block {@code start} on, by sequence. They are reused only if
-     * {@code path} proves that the new count extends their history; a null path reuses none.
+     * Returns the previously verified entries from block {@code start} on, keyed by sequence. They are reused only if
+     * {@code path} proves that the checkpoint {@code count} extends the checkpoint under which they were verified. A
+     * null path reuses none.
      */
     private static NavigableMap<Long, ProvedTail.Entry> knownEntries(
             @Nullable ProvedTail known, @Nullable List<Hash> path, Checkpoint count, long start) throws ProofException {

@@ -65,8 +65,9 @@ public record WriteProof(List<Bundle.Part> parts, @Nullable Receipt request, Lis
     }
 
     /**
-     * Reads the field {@code start}, and returns a function that sets its {@code previous} entry and path in the first
-     * part. It is a separate field because older clients reject a part that has {@code previous}.
+     * Reads the JSON field {@code start}, which proves where the write's batch begins. Returns a function that copies
+     * the field's {@code previous} entry and Merkle path into the proof's first part. They are sent separately because
+     * older clients reject a part that has {@code previous}.
      */
     private static UnaryOperator<Bundle.Part> readStart(JsonReader reader) throws MalformedException {
         byte[] previous = reader.field('{', "previous").bytes();
@@ -76,8 +77,8 @@ public record WriteProof(List<Bundle.Part> parts, @Nullable Receipt request, Lis
     }
 
     /**
-     * Returns whether the proof shows where the write begins, so that the server cannot have added earlier entries to
-     * it. Meaningful only for a valid proof.
+     * Returns whether the proof shows where the write's batch begins, so that the server cannot have added earlier
+     * entries to that batch. Meaningful only for a valid proof.
      */
     public boolean showsStart() {
         Bundle.Part home = parts.get(0);

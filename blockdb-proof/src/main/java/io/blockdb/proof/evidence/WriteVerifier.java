@@ -51,8 +51,8 @@ final class WriteVerifier {
     private final Map<Key, Write> lastWrites = new LinkedHashMap<>();
 
     /**
-     * The keys whose first sent write is a put. Only these may lack an entry, because a transaction's first write to a
-     * key can be a delete only if the key exists.
+     * The keys whose first sent write is a put. Only these keys may lack a ledger entry. If a transaction's first write
+     * to a key is a delete, the key existed, so the transaction must have changed it.
      */
     private final Set<Key> firstWrittenByPut = new HashSet<>();
 
@@ -102,8 +102,9 @@ final class WriteVerifier {
     }
 
     /**
-     * Returns whether the receipt is meant as the commit record of a cross-shard transaction, which states the number
-     * and digest of its entries: an entry of {@code _tx} other than a plain commit.
+     * Returns whether the receipt claims to be the commit record of a cross-shard transaction, that is, whether it is
+     * an entry of {@code _tx} other than a plain commit. Only such a record states the number and digest of the
+     * transaction's entries.
      */
     static boolean isDecision(Receipt outcome) {
         return outcome.table().equals(TRANSACTIONS.toString()) && !BundleVerifier.isPlainCommit(outcome);
@@ -119,8 +120,8 @@ final class WriteVerifier {
     }
 
     /**
-     * Checks that the closing entry has the client's random request or transaction id. Otherwise a server could replay
-     * the proof of an earlier request with equal writes.
+     * Checks that the entry that closes the write, in {@code _requests} or {@code _tx}, has the client's random request
+     * or transaction id. Otherwise a server could replay the proof of an earlier request with equal writes.
      */
     private void checkFresh(ProvedEntry closing) throws ProofException {
         String key = sent.transaction() ? sent.id() : closing.author() + '\0' + sent.id();

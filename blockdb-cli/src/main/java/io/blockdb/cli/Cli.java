@@ -84,7 +84,8 @@ public final class Cli {
 
     /**
      * The callbacks for picocli. They are not lambdas, because lambdas of picocli's interfaces cannot be stored in a
-     * class data sharing (CDS) archive, and the first lambda outside the archive takes as long as opening a database.
+     * class data sharing (CDS) archive. Linking the first lambda that is not archived takes as long as opening a
+     * database.
      */
     private final class Handlers implements IExecutionStrategy, IParameterExceptionHandler, IExecutionExceptionHandler {
         private final CommandLine line;

@@ -65,8 +65,8 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 
 /**
  * Builds picocli's tree of commands. Reading the annotations of all commands would take longer than most commands take
- * to run, so the tree normally contains only the commands whose names occur in the arguments. Help, completion and
- * error messages use the whole tree.
+ * to run, so the tree normally contains only the commands whose names occur in the arguments. Help, completion and the
+ * suggestions for a misspelt command use the whole tree.
  */
 public final class CommandTree {
     private static final Map<String, List<String>> GROUPS = new LinkedHashMap<>();
@@ -187,8 +187,9 @@ public final class CommandTree {
     }
 
     /**
-     * The custom sections of the top-level help. They are not lambdas, because a lambda would keep
-     * {@code IHelpSectionRenderer}, and with it picocli's own sections, out of the class data sharing (CDS) archive.
+     * The custom sections of the top-level help. They are not lambdas, because a lambda would keep the interface
+     * {@code IHelpSectionRenderer} out of the class data sharing (CDS) archive. Picocli's own sections implement that
+     * interface, so they could not be archived either.
      */
     private enum Section implements IHelpSectionRenderer {
         EMPTY,

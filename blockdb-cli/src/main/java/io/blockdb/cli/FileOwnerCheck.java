@@ -36,7 +36,8 @@ final class FileOwnerCheck {
                                 + real));
             }
         } catch (IOException | UncheckedIOException ignored) {
-            // Skip the check: the directory does not exist, or a server is changing it. The command has not failed.
+            // Skip the owner check, and do not fail the command: the directory does not exist, or a server is changing
+            // it.
         }
     }
 

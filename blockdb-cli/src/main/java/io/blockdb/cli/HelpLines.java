@@ -11,7 +11,10 @@ import java.util.List;
  * or row.
  */
 final class HelpLines {
-    /** The width of help footers, in columns. With it, a manual page fits an 80-column terminal. */
+    /**
+     * The width of help footers, in columns. Manual pages indent the same text, and must still fit an 80-column
+     * terminal.
+     */
     static final int WIDTH = 72;
 
     private static final int CONTINUATION_INDENT = 12;

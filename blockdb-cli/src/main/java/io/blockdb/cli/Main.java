@@ -42,7 +42,8 @@ public final class Main {
         }
         CrashHandler crashHandler = new CrashHandler(session.messages());
         Thread.setDefaultUncaughtExceptionHandler(crashHandler);
-        // If an Error left this method, the JVM would exit with 1, which means a negative result or a recording gap.
+        // Catch Errors too. For an uncaught one the JVM would exit with code 1, which scripts take for a negative
+        // result or a recording gap.
         int code = ExitCode.COULD_NOT;
         try {
             code = new Cli(session).runProcess(Windows.IS_HOST ? WindowsArguments.orElse(args) : args);
@@ -84,8 +85,8 @@ public final class Main {
 
     /**
      * A shutdown hook that prints a newline after Ctrl-C, so that the shell's prompt does not follow a progress bar or
-     * half a row. A shell does this itself if a signal kills the process, but not if the JVM catches the signal and
-     * exits.
+     * half a row. A shell prints that newline itself if a signal kills the process, but not if the JVM catches the
+     * signal and exits.
      */
     private static final class NewlineHook extends Thread {
         private final ErrorOutput messages;

@@ -31,7 +31,7 @@ final class Preloader implements Runnable {
 
     @Override
     public void run() {
-        // The JDK generates a proxy class for each annotation type. These two commands use picocli's common
+        // Make the JDK generate its proxy class for each annotation type. These two commands use picocli's common
         // annotations.
         for (Class<?> command : List.of(RootCommand.class, GetCommand.class)) {
             var unusedOfClass = command.getAnnotations();

@@ -5,10 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Finds the words of a statement from which shell quoting removes characters that the user probably meant literally:
- * the quotes in unquoted JSON, and the backslashes in an unquoted Windows path or regular expression.
+ * Detects words of a statement that lose characters to shell quoting by mistake: the quotes in unquoted JSON, and the
+ * backslashes in an unquoted Windows path or regular expression.
  *
- * <p>The parsing itself must not change, because scripts rely on it.
+ * <p>Such words only cause a warning. The parsing itself must not change, because scripts rely on it.
  */
 final class QuotingMistake {
     private QuotingMistake() {}

@@ -16,7 +16,7 @@ import java.util.List;
 /**
  * A training run for the class data sharing (CDS) archive. It runs a {@code get} or {@code put} with {@code --url}, so
  * that the script {@code blockdb-cds} records which classes a request loads. The request goes to a stub server in this
- * process, because any other port may belong to somebody else.
+ * process, so that it cannot reach an unrelated program.
  */
 final class RequestTraining {
     /** The stub server's HTTP response, which is valid for both {@code get} and {@code put}. */

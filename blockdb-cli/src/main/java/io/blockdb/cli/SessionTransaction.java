@@ -47,8 +47,8 @@ final class SessionTransaction {
     /**
      * Commits the open transaction, and prints the height of the block that contains its writes, if there were any.
      *
-     * @throws UsageException if no transaction is open, or if a statement of a script has failed in it, in which case
-     *     it is rolled back
+     * @throws UsageException if no transaction is open, or if a script's statement has failed in the transaction. A
+     *     failed transaction is rolled back
      */
     static void commit(CliSession session, OutputFormat format) throws IOException {
         TransactionDatabaseProvider open = end(session);

@@ -77,8 +77,8 @@ final class StatementLoop {
 
     /**
      * Warns about probable quoting mistakes, and returns whether the statement may run. A user at a terminal is asked
-     * to confirm, with two exceptions: a read, and a statement in a transaction, which could time out during the prompt
-     * and can still be rolled back.
+     * to confirm, unless the statement is a read or a transaction is open. The transaction could time out during the
+     * prompt, and can still be rolled back.
      */
     private boolean confirmQuoting(ShellWords.Statement statement) throws IOException {
         List<String> warnings = QuotingMistake.warnings(statement);
@@ -98,8 +98,9 @@ final class StatementLoop {
     }
 
     /**
-     * Marks the open transaction as failed after a script's statement other than a read has failed, so that the
-     * remaining writes cannot commit. Does nothing at a terminal, where the user sees the error before committing.
+     * Marks the open transaction as failed, so that its other writes cannot commit without those of a failed statement.
+     * Does nothing if that statement is a read, or was typed at a terminal, where the user sees the error before
+     * committing.
      */
     private void failTransaction(String statement) {
         if (session.shared() instanceof TransactionDatabaseProvider open

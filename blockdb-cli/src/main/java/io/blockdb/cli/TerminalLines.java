@@ -109,9 +109,9 @@ final class TerminalLines implements CommandLines, Confirmation.Prompter {
     /**
      * Shows a confirmation prompt and returns the user's answer, or null if there is none by the deadline.
      *
-     * <p>Input that arrived before the prompt appeared comes from a script, and counts as an answer only if it is yes
-     * or no. Its empty lines are skipped. Any other line is kept as the next statement, and the result is null, as it
-     * is when the script ends.
+     * <p>Input that arrived before the prompt appeared is assumed to come from a script, and counts as an answer only
+     * if it is yes or no. Empty lines of such input are skipped. Any other line is kept as the next statement, and the
+     * result is null. The result is also null if the script ends.
      */
     @Override
     public @Nullable String answer(String question, Instant deadline) throws IOException {
@@ -174,8 +174,8 @@ final class TerminalLines implements CommandLines, Confirmation.Prompter {
     }
 
     /**
-     * Returns the name of the current table, which is shown at the right end of the line because the prompt must not
-     * change. Returns null for the default table and on a dumb terminal.
+     * Returns the name of the current table, or null for the default table and on a dumb terminal. The name is shown at
+     * the right end of the input line, because programs that drive a session rely on a fixed prompt.
      */
     private @Nullable String table() {
         TableName table = session.table();

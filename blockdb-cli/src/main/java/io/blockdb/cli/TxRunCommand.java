@@ -61,9 +61,9 @@ final class TxRunCommand extends SentenceCommand {
     }
 
     /**
-     * Scans a script for probable quoting mistakes, asks the user to confirm the first few, and returns whether the
-     * script may run. This happens before the transaction begins, so that the transaction cannot time out during the
-     * prompt.
+     * Scans a script for probable quoting mistakes, and returns whether the script may run. If there are any, shows the
+     * first few and asks the user whether to continue. This happens before the transaction begins, so that the
+     * transaction cannot time out during the prompt.
      */
     private static boolean confirmQuoting(CliSession session, Path script) throws IOException {
         List<String> warnings = new ArrayList<>();

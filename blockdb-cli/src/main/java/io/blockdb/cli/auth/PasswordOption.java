@@ -43,8 +43,8 @@ final class PasswordOption {
     }
 
     /**
-     * Prompts twice for the password, without echo. The console needs a null check because older JVMs have none if they
-     * do not recognise the terminal; newer JVMs always have one.
+     * Prompts twice for the password, without echo. The null check is for older JVMs, whose {@code System.console()}
+     * returns null if they do not recognise the terminal.
      */
     @SuppressWarnings("SystemConsoleNull")
     private static char[] ask() {

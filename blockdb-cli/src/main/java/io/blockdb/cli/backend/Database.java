@@ -116,14 +116,14 @@ public interface Database extends ImportDatabase {
     }
 
     /**
-     * Throws if the ledger is corrupt and may continue beyond its readable part, where a seemingly missing entry could
-     * be. Does nothing on a server, which reports the corruption itself when such an entry is requested.
+     * Throws if corruption may hide the end of the ledger, so that an entry that seems to be missing could exist. Does
+     * nothing on a server, which reports the corruption itself when such an entry is requested.
      */
     default void requireWhole() throws IOException {}
 
     /**
-     * Makes a database that is open read-only see the writes that another process has made since. Other databases are
-     * always up to date.
+     * Catches up with the writes of another process, if this database is open read-only. Other databases are always up
+     * to date.
      */
     default void refresh() throws IOException {}
 

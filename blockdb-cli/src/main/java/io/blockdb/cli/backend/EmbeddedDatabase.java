@@ -307,7 +307,8 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
             try {
                 db.provedTables().build(name, (done, total) -> {});
             } catch (ReadOnlyException e) {
-                // The file then lacks the state proofs that need a new table root, and its verdict says so.
+                // The evidence file then omits the state proofs that would need a write to the ledger, and its verdict
+                // says so.
             }
         }
     }

@@ -116,16 +116,16 @@ public final class OneShotDatabaseProvider implements DatabaseProvider {
 
     /**
      * Prints the engine's warning, if there is one, that earlier releases can no longer open the ledger. The command
-     * line has no log in which it would appear. Call this even after a failed command.
+     * line has no log in which that warning would appear. Call this even after a failed command.
      */
     public static void warnOfNoDowngrade(BlockDb db, ErrorOutput messages) {
         db.shard().takeDowngradeWarning().ifPresent(messages::warning);
     }
 
     /**
-     * Warns if a detached copy is opened for writing with a configured signing key, because signing with the original's
-     * key would create a fork. The original's settings often reach such a copy by mistake, through the environment or a
-     * file.
+     * Warns if a detached copy (a restored test copy) is opened for writing with a configured signing key, because
+     * signing with the original database's key would create a fork. The original's settings often reach such a copy by
+     * mistake, through the environment or a file.
      */
     public static void warnOfKeyInTrial(Path directory, Options openOptions, ErrorOutput messages) throws IOException {
         if (!openOptions.readOnly()

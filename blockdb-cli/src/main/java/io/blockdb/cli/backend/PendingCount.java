@@ -5,18 +5,18 @@ import java.io.IOException;
 
 /**
  * Retries a request for which the database must count the entries of a long period. The database counts only a limited
- * number per call, and fails with a "pending" error until it has finished.
+ * number of entries per call, and each call fails with a "pending" error until the count is complete.
  */
 public final class PendingCount {
     private PendingCount() {}
 
     /**
-     * Runs work, and retries it as long as it fails with a pending count whose progress message differs from the
-     * previous one.
+     * Runs work, and retries it while it fails with a "pending" error. Gives up if two consecutive errors report the
+     * same progress.
      */
     public static <T> T repeat(Task<T> work) throws IOException {
-        // Compare only with the previous message: the next member or shard may report the same numbers as an earlier
-        // one, so only an immediate repeat shows a stall.
+        // Compare only with the previous message. Different members or shards may report the same numbers by chance, so
+        // only an immediate repeat shows that the count has stalled.
         for (String last = ""; ; ) {
             try {
                 return work.run();

@@ -30,8 +30,8 @@ public final class ServerTexts {
     }
 
     /**
-     * Returns whether an error says that an entry count is unfinished, and continues on a retry. The message then
-     * includes the count's progress.
+     * Returns whether an error says that the server has not finished counting entries, and will continue the count on a
+     * retry. Such a message includes the count's progress.
      */
     static boolean saysCountIsPending(Exception failure) {
         return Pattern.compile("is pending: \\d").matcher(message(failure)).find();

@@ -78,7 +78,7 @@ public final class ShardDirectories {
         try (BlockDb db = open(shard)) {
             return Optional.ofNullable(db.shard().layout());
         } catch (IOException e) {
-            return Optional.empty(); // Try the next shard. Verifying this one reports the cause.
+            return Optional.empty(); // Try the next shard. Verification reports why this shard failed.
         }
     }
 

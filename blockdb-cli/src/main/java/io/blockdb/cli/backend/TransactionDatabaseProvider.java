@@ -23,7 +23,10 @@ public final class TransactionDatabaseProvider implements DatabaseProvider {
         this.transaction = transaction;
     }
 
-    /** Begins a transaction by running {@code begin} on the session's database, and returns a provider for it. */
+    /**
+     * Begins a transaction by running {@code begin} on the session's database, and returns a provider that works in
+     * that transaction.
+     */
     public static TransactionDatabaseProvider begin(DatabaseProvider outside, Work<Tx> begin) throws IOException {
         return new TransactionDatabaseProvider(outside, outside.writing(begin));
     }
@@ -38,8 +41,10 @@ public final class TransactionDatabaseProvider implements DatabaseProvider {
     }
 
     /**
-     * Marks the transaction as failed, because the statement at a script location may have lost a write. Only the first
-     * location is kept.
+     * Marks the transaction as failed, because a script's statement has failed and its write may be missing. Only the
+     * first call takes effect.
+     *
+     * @param location the statement's position in the script, such as {@code line 7}
      */
     public void failAt(String location) {
         failedAt = failedAt == null ? location : failedAt;

@@ -31,8 +31,8 @@ final class ClusterDemoCommand extends BaseCommand {
     private static final int HEAP_MB = 256;
 
     /**
-     * The extra heap for each shard after the first, in megabytes. It generously covers what a shard needs outside the
-     * memory budget.
+     * The extra heap for each shard after the first, in megabytes. It amply covers the memory that a shard needs beyond
+     * the engine's memory budget.
      */
     private static final int SHARD_MB = 4;
 

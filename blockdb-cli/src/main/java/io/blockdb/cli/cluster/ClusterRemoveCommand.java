@@ -54,9 +54,9 @@ final class ClusterRemoveCommand extends BaseCommand {
     }
 
     /**
-     * Requests the member's removal, and returns how many shards must still move away from it. A server that has itself
-     * been removed rejects the request, but still reports the cluster's status. After an error, the status therefore
-     * determines whether the removal has failed or is in progress.
+     * Requests the member's removal, and returns how many shards must still move away from that member. The queried
+     * server may be the removed member. It then rejects the request, but still reports the cluster's status. After an
+     * error, the status therefore determines whether the removal has failed or is in progress.
      *
      * @param inProgress whether an earlier call found shards that still had to move
      */
@@ -73,9 +73,9 @@ final class ClusterRemoveCommand extends BaseCommand {
                 throw failure;
             }
             long remaining = shards.needing(node);
+            // Either the last shard has just moved, or the member never existed. A retry tells the two cases apart.
             if (remaining == 0 && !inProgress && !node.equals(status.get("node_id"))) {
-                server.execute(AdminCalls.removeMember(
-                        node)); // Retry: either the last shard has just moved, or the member never existed.
+                server.execute(AdminCalls.removeMember(node));
             }
             return remaining;
         }

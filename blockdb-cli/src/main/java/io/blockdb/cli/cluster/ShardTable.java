@@ -31,8 +31,8 @@ final class ShardTable {
     }
 
     /**
-     * Returns whether the status shows that a server is not a voter of shard 0, whose voters are the cluster's members.
-     * Returns false if the status has no shards, or lists no voters.
+     * Returns whether the status shows that a server is not a member of the cluster, that is, not a voter of shard 0.
+     * Returns false if the status has no shards, or lists no voters for shard 0.
      */
     boolean lacksMember(String node) {
         return !shards.isEmpty() && !mayNeed(shards.get(0), node);

@@ -31,8 +31,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes and parses the definitions section, with which a file from {@code export --definitions} begins. It has one
- * JSON object per line. An admin may edit the file, so the parser rejects unknown fields and contradictory definitions.
+ * Writes and parses the definitions section at the start of a file from {@code export --definitions}. The section has
+ * one JSON object per line. An admin may edit the file, so the parser rejects unknown fields and contradictory
+ * definitions.
  *
  * <p>Threading: not thread-safe.
  */

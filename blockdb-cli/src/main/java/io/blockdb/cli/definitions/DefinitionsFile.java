@@ -45,8 +45,8 @@ public record DefinitionsFile(
      */
     public record Section(long offset, long lines, long liveEnd, long records, Set<TableName> tables) {
         /**
-         * Returns whether the section has unexpired records that an import has yet to write, given that it has reached
-         * the offset {@code done}.
+         * Returns whether the section has unexpired records after the byte offset {@code done}, up to which an import
+         * has written the file.
          */
         public boolean hasRecordsAfter(long done) {
             return liveEnd > done;

@@ -35,8 +35,8 @@ public record DefinitionsReader(
     /**
      * Reads the definitions. Legal holds and grants are omitted unless the user may read the system tables.
      *
-     * @param writersAt an earlier snapshot, or null. Principals that still exist are also given the writer roles that
-     *     they had in it
+     * @param writersAt an earlier snapshot, or null. The grants then also include the writer roles that each remaining
+     *     principal had in that snapshot
      */
     public Definitions read(Permissions permissions, @Nullable StoreSnapshot writersAt) throws IOException {
         TableRules rules = snapshot.rules();
@@ -59,8 +59,8 @@ public record DefinitionsReader(
                 .filter(index -> names.contains(index.table()))
                 .map(index -> new Operation.CreateIndex(index.table(), index.name(), index.fields(), index.unique()))
                 .toList();
-        // Every database lists the table "default". Omit it if it is unused, because it would block an import into a
-        // database that uses its own default table.
+        // Every database lists the table "default". Omit it if it is unused. Otherwise the import would be rejected by
+        // a target database that uses its own default table.
         if (only == null
                 && permissions.admin()
                 && holds.stream().noneMatch(hold -> hold.table().equals(TableName.DEFAULT))

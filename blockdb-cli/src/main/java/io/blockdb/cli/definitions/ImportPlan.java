@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * missing writes, and the conflicts that prevent the import. Planning writes nothing.
  *
  * <p>An import begins by writing a marker: a released legal hold whose name identifies the file and the admin. If the
- * marker is absent, all of the file's tables must be new. If it is present, an interrupted import is resumed. Only
- * definitions that the ledger has never had are then written, so that no later change by an admin is undone.
+ * marker is absent, all of the file's tables must be new. If the marker is present, the plan resumes an interrupted
+ * import. It then writes only definitions that the ledger has never had, so that no later change by an admin is undone.
  *
  * <p>Threading: not thread-safe.
  */
@@ -51,7 +51,10 @@ public final class ImportPlan {
 
     /** The phases of an import, in execution order. Each {@link Step} belongs to one phase. */
     public enum Phase {
-        /** Writes the import's marker, records the source's checkpoints, and creates the empty tables. */
+        /**
+         * Writes the marker that shows that the import has begun, records the exported database's checkpoints, and
+         * creates the empty tables.
+         */
         TABLES,
         HOLDS,
         /** Sets the tables' constraints and retention periods, and enables state proofs. */
@@ -64,7 +67,7 @@ public final class ImportPlan {
          */
         ALTERS,
         /**
-         * Runs after all records. It applies the settings that would have rejected some of them, and then the grants.
+         * Runs after all records. It applies the settings that would have rejected some records, and then the grants.
          */
         END
     }
@@ -79,7 +82,10 @@ public final class ImportPlan {
     private final TargetState target;
     private final long importedOffset;
 
-    /** The sequence of the newest entry of the import's marker; -1 if the import has not begun. */
+    /**
+     * The sequence of the newest entry of the legal hold that marks this import as begun; -1 if the import has not
+     * begun.
+     */
     private final long markerSequence;
 
     private final Map<Phase, List<Step>> steps = new EnumMap<>(Phase.class);
@@ -186,10 +192,12 @@ public final class ImportPlan {
     }
 
     /**
-     * Raises the ledger's feature version with the first write, so that an outdated server or member rejects the import
-     * before anything else is written. The marker needs the feature version of legal holds, and every release with that
-     * version supports all other definitions except {@code _rules}. If the file needs that table, its first entry is
-     * therefore written before the marker, with the default value.
+     * Makes the import's first write require the highest feature version that the file needs, so that an outdated
+     * server or member rejects the import before anything else is written.
+     *
+     * <p>Normally the first write is the legal hold that marks the import as begun. Every release with legal holds
+     * supports all other definitions, except the system table {@code _rules}. If the file needs that table, this method
+     * plans an entry of {@code _rules} with the default value as the first write.
      */
     private void planFeatureVersion() {
         boolean needsRules = !definitions.implicitTables()
@@ -259,8 +267,8 @@ public final class ImportPlan {
                 || (created && !existing.declared())) {
             mustBeAsInFile("the policy or --erasable of table '" + name + "'");
         }
-        // Only an erasable table can have erase_after, so a table that will be altered gets that period with the
-        // alteration.
+        // Only an erasable table can have erase_after. So if the table's erasability will be altered, set that period
+        // in the same write.
         RetentionRule retention =
                 alters ? new RetentionRule(table.retention().keep(), Duration.ZERO) : table.retention();
         planProperties(table, retention);
@@ -318,8 +326,8 @@ public final class ImportPlan {
     }
 
     /**
-     * Adds a conflict for a setting that differs from the file. This is for differences that cannot be kept, such as
-     * those that determine when the remaining records can be erased.
+     * Adds a conflict for a setting that differs from the file. This is for differences that the import cannot
+     * tolerate, such as in the settings that determine when the remaining records can be erased.
      */
     private void mustBeAsInFile(String what) {
         conflicts.add(what + " is not as in the file"
@@ -357,8 +365,8 @@ public final class ImportPlan {
         for (SystemEntry hold : holds.values()) {
             activeHolds += hold.isActive() ? 1 : 0;
         }
-        // Skip this when resuming: an interrupted run may have left its marker active, but it is released before the
-        // holds are placed.
+        // Skip the limit check when resuming. An interrupted run may have left the import's marker hold active, but
+        // that hold is released before the file's holds are placed.
         int needed = isBegun() ? 0 : Math.max(1, steps(Phase.HOLDS).size());
         if (activeHolds + needed > HOLDS_MAX) {
             conflicts.add("%s already exist here, and the import needs %s more, but the limit is %s"

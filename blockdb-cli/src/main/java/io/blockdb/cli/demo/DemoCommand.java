@@ -143,8 +143,8 @@ public final class DemoCommand extends SentenceCommand {
             new DemoDataWriter(users, clock).write();
             // Give the last block the real time, because a server warns if the newest block is very old.
             clock.set(LocalDateTime.MAX);
-            // Record the first totals now, which only an admin can trigger. Without them, most of the auditor's
-            // evidence would be signed but not proved.
+            // Record the table's first totals (its counts of entries and keys) now, because only an admin can trigger
+            // that. Without totals, most of the auditor's evidence would be signed but not proved.
             boolean unused = EmbeddedDatabase.engine(db).provedTables().recordTotals(DemoDataWriter.PAYMENTS);
             db.accounts().setPassword(admin.id(), users.password().toCharArray());
             return users.password();

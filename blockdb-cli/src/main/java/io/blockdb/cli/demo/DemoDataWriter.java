@@ -227,8 +227,8 @@ final class DemoDataWriter {
     }
 
     /**
-     * Builds the state proofs of all tables at the end of the first quarter. With a table root from that time, an
-     * evidence file can prove that it shows every later write.
+     * Builds the state proofs of all tables at the end of the first quarter, which records each table's Merkle root in
+     * the ledger. An evidence file needs a root from that time to prove that it shows every later write.
      */
     private void closeTheQuarter() throws IOException {
         for (TableName table : TABLES) {

@@ -188,8 +188,8 @@ public final class DiffCommand extends BaseCommand {
     }
 
     /**
-     * Fetches a record's intermediate values, which the printer needs but the change does not include, from the
-     * record's history. Returns them by sequence.
+     * Fetches from a record's history the intermediate values that the printer needs and the change does not include.
+     * Returns them by sequence.
      */
     private Map<Long, RecordChange.Value> intermediateValues(
             StoreSnapshot end, RecordChange change, DiffPrinter printer) throws IOException {

@@ -140,8 +140,8 @@ final class DiffPrinter {
     /**
      * Finishes the output, prints any warnings, and returns the totals of all changed records.
      *
-     * @param counted the totals of the records that were not passed to {@link #add}, and the fields that were missing
-     *     or unreadable
+     * @param counted the totals of the records that were not passed to {@link #add}. They also list the fields that
+     *     were missing or unreadable
      */
     DiffTotals end(DiffTotals counted) throws IOException {
         DiffTotals totals = counted.plus(listedTotals.build());

@@ -84,8 +84,8 @@ public final class EraseCommand extends RecordsCommand {
     private static final int CANDIDATE_BYTES = 16 << 20;
 
     /**
-     * The reminder printed after an erasure. BlockDB keeps no record of such copies, so it cannot tell whether any
-     * exist.
+     * The reminder printed after an erasure. BlockDB keeps no record of exports, evidence files or disk snapshots, so
+     * it cannot tell whether any exist.
      */
     private static final String UNTRACKED_COPIES = "Erasure does not affect exports, evidence files or disk snapshots";
 
@@ -460,8 +460,9 @@ public final class EraseCommand extends RecordsCommand {
     }
 
     /**
-     * Prints the reminders to repeat the erasure in the databases that this one continues. They are printed as notes,
-     * as by other commands, and removed from {@code warnings} so that they do not appear twice.
+     * Reminds the user to repeat the erasure in the predecessor databases, from which this one was imported. The
+     * reminders are printed as notes, as in other commands, and removed from {@code warnings} so that they do not
+     * appear twice.
      */
     private void remindOfPredecessors(Database db, List<String> warnings) {
         List<String> reminders = PreviousLedgers.reminders(db, "erasure");

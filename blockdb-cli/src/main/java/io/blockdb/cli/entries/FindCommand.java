@@ -207,8 +207,8 @@ public final class FindCommand extends RecordsCommand {
     }
 
     /**
-     * Adds {@code gaps} to the JSON field {@code unproved} if a field was missing or unreadable in some records, which
-     * a count or sum may therefore omit.
+     * Adds {@code gaps} to the JSON field {@code unproved} if a searched field was missing or unreadable in some
+     * records. A count or sum may omit such records.
      */
     private void noteGaps(SearchResultPage page) {
         if (!page.gaps().isEmpty()) {

@@ -28,8 +28,8 @@ final class GapWarnings {
     private final Query query;
 
     /**
-     * For each field, the missing and unreadable counts of the worst page. Counts are not added up, because several
-     * pages may read the same entries.
+     * For each field, how many entries lacked it or had an unreadable value, in the page with the most such entries.
+     * Counts are not added up, because several pages may read the same entries.
      */
     private final Map<String, Gap> gaps = new LinkedHashMap<>();
 
@@ -102,8 +102,7 @@ final class GapWarnings {
     /**
      * Prints the warnings for one field that was missing or unreadable.
      *
-     * @param absentFrom if the field exists in nothing that was searched, a noun for those items, such as "entry";
-     *     otherwise null
+     * @param absentFrom a noun for the searched items, such as "entry", if none of them has the field; otherwise null
      * @param formatCount formats a number of those items, such as "3 entries"
      */
     static void warn(ErrorOutput messages, Gap gap, @Nullable String absentFrom, LongFunction<String> formatCount) {

@@ -221,7 +221,7 @@ public final class GetCommand extends BaseCommand {
 
     /**
      * Converts a verified receipt to an entry for printing. Receipts contain only the author's id, so for JSON output
-     * the name is looked up separately, without proof.
+     * the author's name is looked up separately, without proof.
      */
     private Entry entry(ProvedReceipt receipt, OutputFormat format) throws IOException {
         ProvedEntry entry = receipt.entry();

@@ -35,8 +35,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Implements {@code delete --prefix}: deletes, in batches, the keys of a versioned table that have a prefix. It deletes
- * only keys of the snapshot in which they were counted for the user's confirmation.
+ * Implements {@code delete --prefix}, which deletes matching keys of a versioned table in batches. The keys are first
+ * counted in a snapshot, for the user's confirmation. Keys that are added after that snapshot are kept.
  *
  * <p>Threading: not thread-safe.
  */
@@ -149,7 +149,7 @@ public final class PrefixDeletion {
 
     /**
      * Deletes those of the given keys that still exist, in one batch, and returns their number. If another client has
-     * deleted some of them meanwhile, the batch is retried without these.
+     * deleted some keys meanwhile, the batch is retried without those keys.
      */
     private long delete(Database db, List<byte[]> keys) throws IOException {
         List<byte[]> remaining = keys;

@@ -151,8 +151,8 @@ public final class PutCommand extends SentenceCommand {
                 try {
                     return store(db, batch(name, keyBytes, valueBytes, expiresAt), name, keyBytes);
                 } catch (DuplicateKeyException e) {
-                    // The same file may be recorded under another file name. Repeating the put with the stored value
-                    // returns the original commit.
+                    // The key may already record the same file content under another file name. In that case repeat the
+                    // put with the stored value, which returns the original commit.
                     Entry first = digest == null ? null : db.now().get(name, keyBytes, EntryDetail.VALUE);
                     byte[] recorded = first == null ? null : first.revision().value();
                     if (digest == null || recorded == null || !digest.matches(recorded)) {

@@ -18,8 +18,8 @@ import picocli.CommandLine.Option;
 /** The mixin that reads the value for {@code put}: from the argument VALUE, standard input or a file. */
 final class ValueArgument {
     /**
-     * The maximum size of a hex or base64 value, in bytes. Hex doubles a value's size, and the third share allows for
-     * whitespace.
+     * The maximum size of a hex or base64 input, in bytes. It is three times the value limit, because hex doubles a
+     * value's size, and the input may also contain whitespace.
      */
     private static final int ENCODED_MAX = 3 * WriteLimits.VALUE_BYTES;
 

@@ -50,8 +50,8 @@ import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
  */
 record CertificateAuthority(CertifiedKey root) {
     /**
-     * The validity of a server certificate. Apple's systems reject one that is valid for more than 825 days, even from
-     * a private CA.
+     * The validity period of a server certificate. Apple's systems reject a certificate that is valid for more than 825
+     * days, even from a private CA.
      */
     static final Duration SERVER_LIFETIME = Duration.ofDays(2 * 365);
 

@@ -74,8 +74,8 @@ record ExistingDatabase(
     }
 
     /**
-     * Returns whether the data directory holds the private key of an active signing key. It does not if an external
-     * signer or a file elsewhere has that key.
+     * Returns whether the data directory holds the private key of an active signing key. The result is false if an
+     * external signer or a file elsewhere holds that private key.
      */
     boolean hasSigningKey() {
         return keys.stream().anyMatch(key -> key.active() && privateKeys.has(key));
@@ -98,8 +98,8 @@ record ExistingDatabase(
     }
 
     /**
-     * Throws if a member other than the first has the node name of the database's signing key. Two members whose keys
-     * have the same name would count as one signer.
+     * Throws if a member other than the first has the same name as the database's signing key. The first member
+     * inherits that key, so two members would sign under one name, and count as one signer.
      */
     void requireKeysOfFirst(List<Plan.Server> servers) {
         for (Plan.Server other : servers.subList(1, servers.size())) {

@@ -119,8 +119,8 @@ final class FolderWriter {
 
     /**
      * Links the first server's data directory to an existing database, saves that database's keys in {@code keep/}, and
-     * returns its ledger id. Thanks to the link, the configuration file names no path on this machine, so its copy in
-     * {@code keep/} also works after a restore.
+     * returns the ledger id. Thanks to the link, the configuration file names no path on this machine, so the file's
+     * copy in {@code keep/} also works after a restore.
      */
     private LedgerId link(Plan.Server first, ExistingDatabase existing) throws IOException {
         Files.createSymbolicLink(plan.folder(top, first).resolve(Layout.DATA), existing.directory());

@@ -56,9 +56,8 @@ final class SettingsText {
     }
 
     /**
-     * Returns the setting that enables segment compression for a new cluster, and otherwise an empty string. It is
-     * explicit because all members but the first join the ledger rather than create it, and would not compress until
-     * told to.
+     * Returns the setting that enables segment compression for a new cluster, and otherwise an empty string. Only the
+     * first member creates the ledger. The other members join it, and would not compress without this explicit setting.
      */
     private static String packing(Plan plan) {
         return plan.isCluster() && plan.existing() == null
@@ -92,8 +91,8 @@ final class SettingsText {
                     .collect(Collectors.joining(", "));
             lines.append("node_id = " + quote(own.id()) + "\npeers = [" + peers + "]\n");
         } else if (plan.usesRaft() && !self.isLocal()) {
-            // A sharded server must list its own address. Use the loopback address, because its public name may belong
-            // to a proxy.
+            // A single server with shards must list itself as a peer. Use the loopback address, because the server's
+            // public name may belong to a proxy.
             Peer local = new Peer(own.id(), "127.0.0.1", own.port(), own.raftPort());
             lines.append(
                     "# Before adding members, move this one to an address that they can reach; see docs/operate/cluster.md.\n");

@@ -18,9 +18,9 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * Fills a new or empty directory so that no server can start with only some of its files. The files are written to a
- * staging directory inside the target, and moved up at the end. A sibling directory would not work, because the target
- * may be a mount point.
+ * Fills a new or empty directory in such a way that no server can start with only some of the files. The files are
+ * written to a staging directory inside the target, and moved up at the end. A sibling directory would not work,
+ * because the target may be a mount point.
  */
 final class StagedFolder implements Closeable {
     private final Path target;
@@ -57,8 +57,8 @@ final class StagedFolder implements Closeable {
                         + ", and init overwrites nothing. Specify a new or empty directory");
             }
         }
-        // Advise deleting only the staging directory. A server may already have used the files that a killed run moved
-        // out of it.
+        // Advise deleting only the staging directory. A killed run may have moved some files to the target, and a
+        // server may already have used them.
         if (Files.exists(stage)) {
             throw new UsageException("another init has not finished in " + target + ". If it no longer runs, delete "
                     + stage + ", and repeat the command");

@@ -73,8 +73,8 @@ public record AtOption(
         }
 
         /**
-         * Parses the part after {@code source:}, which is TIME or NAME:TIME. The two are unambiguous, because a time
-         * has a dash before its first colon, and a connector's name has none.
+         * Parses the part after {@code source:}, which is TIME or NAME:TIME. The two forms are unambiguous, because a
+         * time has a dash before its first colon, and a connector's name contains no dash.
          */
         private static AtOption ofSource(String text) {
             int colon = text.matches("\\w+:.*") ? text.indexOf(':') : -1;
@@ -124,7 +124,8 @@ public record AtOption(
             }
         }
         long height = at.moment;
-        // With shards, a single height refers to the key's shard, which may be any of them, so allow up to the highest.
+        // With shards, a single height refers to the shard of the key that is read. That shard is not known here, so
+        // allow any height up to that of the longest shard.
         long newest = Collections.max(db.now().cut().heights());
         if (height > newest) {
             db.requireWhole();

@@ -34,8 +34,8 @@ public class AttachedValueCheck implements IParameterPreprocessor {
     /**
      * Checks a value that is attached directly to a short option, as in {@code -ojson}.
      *
-     * @throws ParameterException if the word is a long option with one dash missing, or if the option takes no value
-     *     and is followed by anything but other such options
+     * @throws ParameterException if the word is a long option with one dash missing, or if {@code -h} or {@code -V} is
+     *     followed by a letter other than h or V
      */
     void check(OptionSpec option, String value, CommandSpec command) {
         String word = option.shortestName() + value;

@@ -91,8 +91,8 @@ public abstract class BaseCommand implements Callable<Integer> {
     /**
      * Returns the output format. In order of precedence, it comes from the command's options, the session's
      * {@code \output}, {@code BLOCKDB_OUTPUT} and {@link #usualFormat}. The session's format and the variable apply to
-     * all commands, so a command that does not support that format uses the nearest one that it supports, or else its
-     * default.
+     * all commands, so they may name a format that this command lacks. JSON and JSON lines then substitute for each
+     * other if possible, and otherwise the default applies.
      *
      * @throws UsageException if {@code BLOCKDB_OUTPUT} is not a format
      */

@@ -62,8 +62,9 @@ public final class Confirmation {
     /**
      * Shows a prompt and reads the answer from standard input. Returns null if there is none by the deadline.
      *
-     * <p>It polls, because a blocking read could not be abandoned, and would suspend a background job. End of input is
-     * not an answer: a script that runs the command on a pseudo-terminal sends it when its own input is closed.
+     * <p>This method polls, because a blocking read could not be abandoned, and would suspend a background job. End of
+     * input is not an answer: a script that runs the command on a pseudo-terminal sends end-of-file as soon as the
+     * script's own input is closed.
      */
     private static @Nullable String answer(CliSession session, String prompt, Instant deadline) throws IOException {
         InputStream in = session.streams().in();

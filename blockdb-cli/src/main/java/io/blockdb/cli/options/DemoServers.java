@@ -49,8 +49,8 @@ public final class DemoServers implements AutoCloseable {
     public DemoServers(Cancellation cancellation) throws IOException {
         this.cancellation = cancellation;
         this.directory = Files.createTempDirectory("blockdb-demo-");
-        // Unless a server's working directory has a directory "target", Chronicle leaves one behind in the system's
-        // temporary directory.
+        // Create "target" in the servers' working directory. Otherwise the Chronicle library would leave a directory
+        // behind in the system's temporary directory.
         Files.createDirectory(directory.resolve("target"));
         Runtime.getRuntime().addShutdownHook(shutdownHook);
     }

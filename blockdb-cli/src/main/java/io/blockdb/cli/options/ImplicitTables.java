@@ -81,9 +81,9 @@ public final class ImplicitTables {
     }
 
     /**
-     * Runs a write to some tables, and reports those that it creates implicitly. In interactive mode on a terminal, the
-     * user is asked first. In a transaction the user is only warned, because the transaction could time out during a
-     * prompt and can still be rolled back.
+     * Runs a write, and reports the tables that it creates implicitly. In interactive mode on a terminal, the user is
+     * asked first. In a transaction the user is only warned, because the transaction could time out during a prompt and
+     * can still be rolled back.
      *
      * @throws NotAllowedException if the user declines
      */

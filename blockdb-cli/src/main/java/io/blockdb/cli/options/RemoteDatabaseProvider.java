@@ -12,8 +12,8 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides commands with a database on a server. All kinds of work run in the same way, because the database always
- * exists, and the server's settings decide when writes are synced.
+ * Provides commands with a database on a server. Reads, writes and bulk loads all run in the same way, because the
+ * database always exists, and the server's settings decide when writes are synced.
  *
  * <p>Threading: not thread-safe.
  */

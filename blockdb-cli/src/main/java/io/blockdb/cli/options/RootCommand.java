@@ -232,8 +232,8 @@ public final class RootCommand implements Callable<Integer> {
 
     /** Returns the storage engine's options, from the command line and the environment. */
     public Options options() {
-        // Disable background erasure: no command may erase values as a side effect, least of all one that is about to
-        // place a legal hold.
+        // Disable background erasure. No command may erase values as a side effect, least of all a command that is
+        // about to place a legal hold on them.
         return DatabaseSettings.options(settings).withBackgroundErasure(false);
     }
 
@@ -258,7 +258,7 @@ public final class RootCommand implements Callable<Integer> {
 
     /**
      * Returns a provider for the server at an address. The return type is the interface rather than the implementation,
-     * because picocli's reflection loads every class in a command's method signatures.
+     * because picocli's reflection loads every class in a command's method signatures, which slows down startup.
      */
     public DatabaseProvider server(String url) throws IOException {
         if (settings.given()) {

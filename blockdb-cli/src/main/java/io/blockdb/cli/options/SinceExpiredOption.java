@@ -32,8 +32,8 @@ public final class SinceExpiredOption {
     }
 
     /**
-     * Adapts the advice about expired records to a verified or proved read, which accepts {@code --since-expired} only
-     * if {@code --at} is a time.
+     * Adapts the advice to use {@code --since-expired} to a verified or proved read. Such a read accepts that option
+     * only if {@code --at} is a time, so otherwise the advice gets that condition appended.
      */
     public static ReadNotes forCheckedRead(ReadNotes notes, AtOption at) {
         String condition = at.isTime() ? "" : ", if --at is a time";

@@ -17,9 +17,9 @@ import java.util.regex.Pattern;
  */
 public final class CsvWriter {
     /**
-     * Matches the positions in a field at which a spreadsheet could see the start of a formula. They include those
-     * after a semicolon, tab or line break, where a spreadsheet that expects semicolons or tabs begins a new cell
-     * regardless of quoting.
+     * Matches the positions in a field at which a spreadsheet could see the start of a formula. Besides the field's
+     * start, these are the positions after a semicolon, tab or line break. A spreadsheet that expects semicolons or
+     * tabs as separators begins a new cell there, regardless of quoting.
      */
     private static final Pattern FORMULA =
             Pattern.compile("^(?=[\\t\\r\\n\\x00])|(?<=^|[;\\t\\r\\n])(?=[ \"]*+[=+\\-@＝＋－＠])");

@@ -72,8 +72,8 @@ public record ErrorReport(int code, String message, boolean bare) {
     }
 
     /**
-     * Maps an error to an exit code. A rejection by the ledger's own rules, or a rejected backup, is a negative result
-     * (1). The same error code from another source means wrong usage (2) or a failure (3).
+     * Maps an error to an exit code. A write that the ledger's rules reject, or a rejected backup, is a negative result
+     * (1). Some error codes also arise from other causes, and then mean wrong usage (2) or a failure (3).
      */
     private static int exitCode(ErrorCode code, Throwable thrown) {
         boolean byRules = thrown instanceof BackupRefusedException

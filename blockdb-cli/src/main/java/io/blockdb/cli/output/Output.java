@@ -26,7 +26,7 @@ public final class Output extends OutputStream {
     /**
      * Creates a buffered output on a stream.
      *
-     * @param cancellation checked before every write, so that Ctrl-C also ends a long result
+     * @param cancellation checked before each string or array is written, so that Ctrl-C also ends a long result
      */
     public Output(OutputStream target, Cancellation cancellation) {
         this.target = target;

@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
  */
 public final class PrintableLines extends FilterOutputStream {
     /**
-     * Matches what needs escaping: all text except tabs and line endings. That includes a carriage return without a
-     * line feed, with which a value could overwrite its row.
+     * Matches the text to pass through {@link Text#printable}: everything except tabs and line endings. A carriage
+     * return without a line feed is no line ending, because a value could use it to overwrite its row.
      */
     private static final Pattern TEXT = Pattern.compile("[^\\t\\r\\n]+|\\r(?!\\n)");
 

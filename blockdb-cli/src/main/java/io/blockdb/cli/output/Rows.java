@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes records one by one in the chosen format. If a key or value of a record is not UTF-8, JSON and CSV write all
- * its keys and values in base64, and the field {@code encoding} says so. A table shows such bytes as {@code 0x} and hex
- * digits.
+ * keys and values of that record in base64, and the field {@code encoding} says so. A table shows such bytes as
+ * {@code 0x} and hex digits.
  */
 public interface Rows extends Closeable {
     /**

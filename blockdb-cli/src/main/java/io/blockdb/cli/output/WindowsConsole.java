@@ -12,8 +12,8 @@ import java.util.Map;
 import org.jline.nativ.Kernel32;
 
 /**
- * Writes UTF-8 output to a Windows console through its Unicode API, so that it is displayed correctly under any code
- * page. Output to files and pipes bypasses this class.
+ * Writes UTF-8 output to a Windows console through the console's Unicode API, so that text is displayed correctly under
+ * any code page. Output to files and pipes bypasses this class.
  */
 public final class WindowsConsole extends OutputStream {
     private static final int ENABLE_VIRTUAL_TERMINAL_PROCESSING = 4;

@@ -41,7 +41,10 @@ final class TableListCommand extends RecordsCommand {
             Column.text("created", "CREATED BY"),
             Column.text("entries", "ENTRIES"));
 
-    /** The number of columns in raw output. It omits the table sizes, which existing scripts do not expect. */
+    /**
+     * The number of columns in raw output. Raw output omits the table sizes, because existing scripts do not expect
+     * them.
+     */
     private static final int RAW_COLUMNS = 4;
 
     private static final List<Column> COLUMNS = List.of(

@@ -30,7 +30,7 @@ public final class RefusalTranslator {
                     .inDoubt(true);
         }
         if (problem.code() == ErrorCode.DUPLICATE_KEY) {
-            // For a single put, the response does not list the failed operation, whose index can only be 0.
+            // For a single put, the response does not list the failed operation. There is only one, so its index is 0.
             boolean single = failure.request().path().startsWith("/api/v1/put");
             throw new DuplicateKeyException(single ? List.of(0) : problem.operations(), message);
         }

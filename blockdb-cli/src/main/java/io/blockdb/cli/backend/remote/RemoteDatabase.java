@@ -110,7 +110,8 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
      * Returns a view of the same server whose public keys, heights and proofs are those of one ledger.
      *
      * @param ledger the ledger of a shard; null to let the server choose
-     * @param cosigned whether all members that hold the ledger should sign receipts and checkpoints
+     * @param cosigned whether receipts and checkpoints should be signed by a majority of the members that hold the
+     *     ledger
      */
     public RemoteDatabase ledger(@Nullable LedgerId ledger, boolean cosigned) {
         return new RemoteDatabase(transport, connection, new ProofCalls(ledger, cosigned));

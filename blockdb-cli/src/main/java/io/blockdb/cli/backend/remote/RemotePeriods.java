@@ -18,16 +18,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Accesses a table's totals and recording gaps on a server. It does so indirectly, by requesting an evidence file for a
- * diff whose result is empty.
+ * Makes a server record a table's totals (its counts of entries and keys), and fetches a table's recording gaps. Both
+ * work indirectly, by requesting an evidence file for a diff whose result is empty.
  */
 public record RemotePeriods(RemoteDatabase server) {
     /** The smallest key, in base64. Used as both bounds, it selects an empty key range. */
     private static final String KEY = "AA==";
 
     /**
-     * Makes all shards record the current totals of a proved table in their ledgers, as far as the server and the
-     * caller's permissions allow.
+     * Makes each shard record a proved table's current totals (its counts of entries and keys) in the shard's ledger,
+     * as far as the server and the caller's permissions allow.
      */
     public void recordTotals(TableName table) throws IOException {
         ReadPoint now = ReadPoint.NOW.cut(server.now().cut());

@@ -61,7 +61,10 @@ final class RemoteSnapshot implements StoreSnapshot {
     /** The block heights to which the snapshot is pinned; null until it is pinned. */
     private @Nullable Cut cut;
 
-    /** The requested point in time. The first diff also pins its timestamp. */
+    /**
+     * The requested point in time. A diff replaces it with the point that the server resolved, so that later pages use
+     * the same timestamp.
+     */
     private ReadPoint point;
 
     private RemoteSnapshot(RemoteStore store, @Nullable LedgerId ledger, ReadPoint point) {
@@ -96,8 +99,8 @@ final class RemoteSnapshot implements StoreSnapshot {
     }
 
     /**
-     * Returns whether a call failed because the key is absent. If the request names a point in time, only the message
-     * distinguishes that from a snapshot that does not exist.
+     * Returns whether a call failed because the key is absent. If the request names a point in time, NOT_FOUND can also
+     * mean that there is no such snapshot, and only the error message tells the two cases apart.
      */
     private boolean isAbsentKey(CallException failure) {
         return failure.code() == ErrorCode.NOT_FOUND
@@ -240,8 +243,9 @@ final class RemoteSnapshot implements StoreSnapshot {
     }
 
     /**
-     * Fetches one page of search results. A result's resume position is a string: the number of entries or groups to
-     * skip, a space, and the server's cursor for their page.
+     * Fetches one page of search results. Each result has a position from which the search can resume after it. That
+     * position is a string: the number of entries or groups to skip in the server's page, a space, and the server's
+     * cursor for that page.
      */
     @Override
     public SearchResultPage find(Query query, EntryDetail detail, Runnable cancellationCheck) throws IOException {
@@ -325,8 +329,9 @@ final class RemoteSnapshot implements StoreSnapshot {
     }
 
     /**
-     * Returns the sequence of a key's entry in this snapshot, or -1 if the key is absent. With shards, block heights
-     * cannot determine this, because a transaction that belongs to the snapshot may write the key in a later block.
+     * Returns the sequence of a key's entry in this snapshot, or -1 if the key is absent. With shards, this sequence
+     * bounds the key's history. A block height cannot, because a transaction that belongs to the snapshot may write the
+     * key in a later block.
      */
     private long sequenceOf(TableName table, byte[] key) throws IOException {
         ScanCursor found = scan(new StoreScan(table, only(key), EntryDetail.KEY, false, true, 1));

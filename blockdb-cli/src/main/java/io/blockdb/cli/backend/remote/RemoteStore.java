@@ -85,8 +85,8 @@ public final class RemoteStore implements Store {
     }
 
     /**
-     * Lists the tables before a write, or returns null if that fails. It also passes the table policies to the
-     * idempotent writer, which would otherwise need its own request for a put to an existing table.
+     * Lists the tables before a write, or returns null if that fails. Also passes the table policies to the
+     * {@link IdempotentWriter}, which saves the writer from requesting a table's policy before a put.
      */
     @Nullable
     TableListing tablesBeforeWrite() {
@@ -115,7 +115,10 @@ public final class RemoteStore implements Store {
         return new CancellableOperation(connection);
     }
 
-    /** Returns a future for a write that fails with the engine's own exception if the server rejects the write. */
+    /**
+     * Wraps the future of a write, so that a rejection by the server becomes the exception that the embedded engine
+     * would throw.
+     */
     static <T> CompletableFuture<T> refusing(CompletableFuture<T> write) {
         return write.exceptionallyCompose(failure -> CompletableFuture.failedFuture(
                 Task.cause(failure) instanceof CallException rejection

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A change stream from a server, which delivers entries as they are written. After a lost connection it reconnects, and
- * resumes without a gap or a duplicate. Only the first connection attempt must succeed.
+ * resumes without a gap or a duplicate. A failure of the very first connection attempt is not retried.
  *
  * <p>Threading: not thread-safe. A background thread reads the socket, so that the caller can stop waiting.
  */

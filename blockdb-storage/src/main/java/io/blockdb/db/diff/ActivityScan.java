@@ -78,7 +78,7 @@ public final class ActivityScan {
      *
      * @param entries the first sequence after this bound
      * @param late bounds that override {@code entries} for single tables. They are needed where a cross-shard
-     *     transaction committed before the snapshot, but its writes reached this shard afterwards
+     *     transaction committed before this point in time, but its writes reached this shard afterwards
      */
     public record Bound(long entries, Map<TableName, DiffBound> late) {
         private boolean has(long sequence, EntryLeaf leaf) {

@@ -60,7 +60,8 @@ record AdminChange(ReadView view, TableName table, byte[] key, byte @Nullable []
     }
 
     private static StateTable.Place shardPosition(ReadView view) throws IOException {
-        // Read the layout from the latest state, because a shard's first signing keys precede it in the ledger.
+        // Read the shard layout from the latest state, because a shard's ledger records its first signing keys before
+        // the layout.
         ReadView present = view.at(view.state().entries(), 0);
         return StateTable.Place.of(
                 present.get(SystemTables.SHARDS, ShardsTable.key()),

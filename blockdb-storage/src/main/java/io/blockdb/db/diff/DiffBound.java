@@ -10,7 +10,7 @@ import java.util.TreeMap;
  * @param entries the first sequence after this bound
  * @param time the time at which expiry is evaluated, in microseconds since the epoch
  * @param late overrides {@code entries} for single keys. It is needed where a cross-shard transaction committed before
- *     the snapshot, but its writes reached this shard afterwards
+ *     this point in time, but its writes reached this shard afterwards
  */
 public record DiffBound(long entries, long time, NavigableMap<byte[], Long> late) {
     /** The bound before the ledger's first entry. */

@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Computes one page of a diff in one ledger. The changed keys can be found by walking the revisions of the key range in
- * the index, or by reading the period's entries in the ledger. Only the cost of the second way is known in advance. So
- * this class walks the index for that many steps, and then switches to the ledger, which costs at most twice as much as
- * the cheaper way.
+ * the index, or by reading the period's entries in the ledger. Only the cost of reading the ledger is known in advance.
+ * So this class walks the index until it has spent that much, and then switches to the ledger. The total is at most
+ * twice the cost of the cheaper method.
  *
  * <p>The page omits large values, which {@link LargeValues} adds later.
  *
@@ -188,8 +188,8 @@ public final class DiffExecution {
     }
 
     /**
-     * Returns the sequence ranges whose entries name all changed keys: the period itself, and earlier entries that
-     * expire in it. Returns null if the latter are not known yet.
+     * Returns the sequence ranges whose entries name all changed keys: the period itself, and the ranges of earlier
+     * entries that expire during the period. Returns null if those earlier ranges are not known yet.
      */
     private @Nullable List<Span> spans() {
         TableName table = query.table();

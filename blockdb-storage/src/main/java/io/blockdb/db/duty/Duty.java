@@ -76,7 +76,7 @@ public final class Duty {
     @GuardedBy("this")
     private boolean running;
 
-    /** When the task began its current stretch of work without catching up, in monotonic nanoseconds. */
+    /** The time since which the task has been working or retrying without catching up, in monotonic nanoseconds. */
     @GuardedBy("this")
     private long busySince;
 
@@ -158,9 +158,9 @@ public final class Duty {
     }
 
     /**
-     * Sets the test for whether a caller is waiting for this task. Such a caller must also call {@link #wake}. The
-     * backoff is then cut to the initial one, or to the failed step's duration if that is longer, so that at most half
-     * of the time goes into failing steps.
+     * Sets the test for whether a caller is waiting for this task. Such a caller must also call {@link #wake}. While a
+     * caller waits, a failed step is retried after only the initial backoff. If the failed step took longer than that,
+     * its duration is used instead, so that failing steps take at most half of the time.
      */
     public Duty awaitedWhen(BooleanSupplier isAwaited) {
         awaited = isAwaited;
@@ -231,8 +231,8 @@ public final class Duty {
     }
 
     /**
-     * Starts a group of background tasks that never run concurrently. Each turn runs them in order, and restarts from
-     * the first whenever one has more work. Waking or stopping one task does so for the whole group.
+     * Starts a group of background tasks that never run concurrently. The tasks run in list order, starting again from
+     * the first whenever a task has more work. Waking or stopping one task does so for the whole group.
      *
      * @param shared an executor that is shared with other tasks, or null for a dedicated thread that is named after the
      *     group

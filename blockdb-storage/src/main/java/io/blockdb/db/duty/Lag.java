@@ -37,8 +37,8 @@ public final class Lag {
     private static final double UNTHROTTLED_SECONDS = 1;
 
     /**
-     * The lag, in seconds, at which backpressure is strongest: writers still get 0.3 MB a second. Any backlog beyond it
-     * does not count.
+     * The lag, in seconds, at which backpressure is strongest: writers still get 0.3 MB a second. Backlog beyond this
+     * many seconds does not count as lag.
      */
     private static final double SECONDS_MAX = 6;
 
@@ -57,8 +57,8 @@ public final class Lag {
     // All further fields are guarded by this object's monitor. Times are in seconds.
 
     /**
-     * Samples of the ledger's end over time, oldest first. They give the age of the backlog that is neither done nor
-     * excused.
+     * Samples of the ledger's end over time, oldest first. They show how long the oldest entry that counts as lag has
+     * been waiting.
      */
     private final Deque<Arrival> arrivals = new ArrayDeque<>();
 
@@ -153,8 +153,8 @@ public final class Lag {
         double now = now();
         long end = head.getAsLong();
         long reached = Math.min(end, currentPosition());
-        // Writers sample continuously. After a long gap between samples, the new entries are few or were copied from
-        // another member, so they are excused.
+        // Active writers trigger samples continuously. After a long gap between samples, the new entries are therefore
+        // few, or were copied from another member, and do not count as lag.
         boolean sampledRecently = now - sampledAt < HANGING_SECONDS;
         excused += Math.max(0, done - reached);
         // Without a backlog the task was idle, and idle time says nothing about its speed.
@@ -175,7 +175,8 @@ public final class Lag {
                 ? Math.min(backlog, Math.max(0, excused - progress / REPAYMENT_DIVISOR))
                 : backlog;
 
-        // A light load makes the task look slow, so the estimate is capped at twice the actual age of the backlog.
+        // Under a light load the measured speed is too low, so the estimated lag is capped at twice the actual age of
+        // the backlog.
         seconds = backlog == excused ? 0 : (backlog - excused) / speed();
         seconds = Math.min(seconds, 2 * age(now, end));
         if (progress > 0 && seconds > SECONDS_MAX) {

@@ -13,9 +13,9 @@ import java.util.function.DoubleSupplier;
  * Applies backpressure to writes while background work is behind, with a token bucket of bytes.
  *
  * <p>Each registered source, such as compaction, reports a <i>pressure</i> from 0 (it keeps up) to 1 (it is at its
- * limit). With p as the highest pressure, each byte costs a time proportional to p / (1 - p). That curve covers every
- * write rate, so the pressure rises until writers match the speed of the background work. The speed of the disk need
- * not be known.
+ * limit). With p as the highest pressure, each byte costs a time proportional to p / (1 - p). For any write rate there
+ * is a pressure that enforces it, so the pressure rises until writers match the speed of the background work. The speed
+ * of the disk need not be known.
  *
  * <p>A write may overdraw the bucket, and the next write waits for the deficit. A write therefore never waits because
  * of its own size.
@@ -68,8 +68,8 @@ public final class WriteThrottle {
     }
 
     /**
-     * Sets the source for the pressure on a cluster's other members. It slows local writes, but is excluded from
-     * {@link #pressure}, because that is what this member reports to them.
+     * Sets the supplier of the pressure on a cluster's other members. Their pressure also slows local writes. It is
+     * excluded from {@link #pressure}, because this member reports that value to the others.
      */
     public void setPeers(DoubleSupplier pressure) {
         peers = pressure;

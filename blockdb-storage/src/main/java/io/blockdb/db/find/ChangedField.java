@@ -78,8 +78,8 @@ public final class ChangedField {
         }
         byte first = firstNonWhitespace(value);
         if (first != '{') {
-            // Queries also find fields in an array or after a byte order mark, so such a value is unknown rather than
-            // plain text.
+            // A query can also find fields in a value that begins with an array or a byte order mark. The field's
+            // content in such a value is therefore reported as unknown (null), not as absent.
             return first == '[' || first == BYTE_ORDER_MARK ? null : List.of();
         }
         try (JsonParser in = FieldReader.parser(value)) {

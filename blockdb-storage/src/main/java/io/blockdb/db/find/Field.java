@@ -30,7 +30,11 @@ record Field(List<String> path, Conversion as) {
         TIME(":time"),
         /** Accepts strings, and compares them after {@link Field#foldCase}. Only conditions can use this. */
         NO_CASE(":nocase"),
-        /** Reads any value except null and the empty string as true. Only the condition {@code is empty} uses this. */
+        /**
+         * Tests only whether the field has a value, for the conditions {@code is empty} and {@code is not empty}. Null
+         * and the empty string count as missing, and an array counts only through its elements. Any other value is
+         * converted to true.
+         */
         PRESENCE("");
 
         private final String suffix;

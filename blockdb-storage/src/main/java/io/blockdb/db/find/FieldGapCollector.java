@@ -40,8 +40,8 @@ public final class FieldGapCollector {
     private static final int SHOWN_MAX = 100;
 
     /**
-     * The maximum number of values that are sampled to suggest a name for a misspelt field. The next two constants
-     * limit their total size, and the names taken from them.
+     * The maximum number of values that are sampled to suggest a name for a misspelt field. {@link #SAMPLE_BYTES_MAX}
+     * limits their total size, and {@link #NAMES_MAX} the number of field names taken from them.
      */
     private static final int SAMPLES_MAX = 100;
 

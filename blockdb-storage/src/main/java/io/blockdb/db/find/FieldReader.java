@@ -38,9 +38,10 @@ final class FieldReader {
     /**
      * The template for JSON parsers. They read UTF-8 without charset detection, which would take a fifth of the time.
      *
-     * <p>Unique indexes depend on the parse result, so it must be deterministic. The limits are therefore explicit,
-     * because an application can change Jackson's defaults. Collisions in Jackson's symbol table are not an error,
-     * because its seed is random. The table stays enabled, because without it Jackson treats invalid UTF-8 differently.
+     * <p>Unique indexes depend on parsing, so parsing must be deterministic. The parser's limits are therefore set
+     * explicitly: an application can change Jackson's defaults. Hash collisions in Jackson's symbol table are not
+     * treated as an error, because they depend on a random seed. The symbol table stays enabled, because Jackson
+     * otherwise treats invalid UTF-8 differently.
      */
     private static final JsonFactory JSON = JsonFactory.builder()
             .disable(JsonFactory.Feature.CHARSET_DETECTION)

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param from the inclusive lower bound
  * @param to the exclusive upper bound
  * @param sorted whether the range is in the query's sort order
- * @param exact whether the range covers all range conditions, so that each entry in it with no missing field satisfies
- *     them
+ * @param exact whether the bounds express all of the query's equality and range conditions. An index entry within the
+ *     bounds then satisfies those conditions, unless its record lacks an indexed field
  * @param value the score by which the planner compares indexes; higher is better
  */
 public record IndexRange(byte[] beginning, byte[] from, byte[] to, boolean sorted, boolean exact, int value) {
@@ -23,7 +23,7 @@ public record IndexRange(byte[] beginning, byte[] from, byte[] to, boolean sorte
     /**
      * Returns the range of an index that contains every record which a query can match.
      *
-     * @return null if the index cannot serve the query. It holds only records that have its first field, so the query
+     * @return null if the index cannot serve the query. An index omits records that lack its first field, so the query
      *     must filter or sort by that field
      */
     public static @Nullable IndexRange of(List<SortField> index, List<FieldRange> where, List<SortField> order) {

@@ -7,16 +7,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a filter by author or reference needs a warning. A captured PostgreSQL transaction may have several end
- * users or references, but its entries record one combined author, which a filter for just one of them does not match.
- * The JavaScript and Python clients implement the same rule.
+ * users or references, but its entries record one combined author. A filter for a single user or reference does not
+ * match that author, and so misses those entries. The JavaScript and Python clients implement the same rule.
  */
 public final class JointAuthors {
     /** The end user that the PostgreSQL connector records for a transaction with more than one. */
     public static final String SEVERAL_USERS = "several users";
 
     /**
-     * The prefix of the reference if an application's message named the user, and overrode a different user in the
-     * setting {@code blockdb.user}.
+     * The prefix of a captured transaction's reference if two different end users were named: one in a message from the
+     * application, and one in the setting {@code blockdb.user}. The message takes precedence.
      */
     private static final String OVERRULES = "overrules another user";
 

@@ -247,8 +247,8 @@ public final class QueryMatcher {
      * @param found whether the value matched the query
      */
     public void recordGaps(byte[] key, byte @Nullable [] json, boolean found) {
-        // An erased value is also missing from the aggregates. Count that only if no condition or sort field has
-        // already done so.
+        // An erased value is also missing from the aggregates. Count it as a gap in the aggregated fields only if the
+        // query has no condition or sort field under which it is already counted.
         boolean summed = aggregator != null && (found || (json == null && uses.isEmpty()));
         gapCollector.count(key, json, summed ? fields.size() : uses.size());
     }

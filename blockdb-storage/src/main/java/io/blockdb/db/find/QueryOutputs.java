@@ -116,7 +116,7 @@ public record QueryOutputs(List<Column> columns) {
                 .collect(Collectors.joining(", "));
     }
 
-    /** The names of the columns. */
+    /** Returns the names of the result's columns, in order. */
     public List<String> names() {
         return columns.stream().map(Column::name).toList();
     }

@@ -12,13 +12,15 @@ import org.jspecify.annotations.Nullable;
  * Derives the <i>claims</i> of a value in a unique index: every combination of the values of the indexed fields. No two
  * records may have the same claim. The index stores each claim as a key, which sorts after the regular keys of
  * {@link IndexKeys}, with the record key as its value.
+ *
  * <pre>
  *   02 ff | fields    each encoded by {@link OrderedEncoding}, or as 00 and the leaf hash of that encoding if it is
  *                     longer than 64 bytes
  * </pre>
  *
  * <p>This is version 1 of the format, as in BlockDB 0.1. Which values are equal is part of the ledger's validation
- * rules, and must never change. A time therefore makes a claim only if it has a zone.
+ * rules, and must never change. So although queries also accept dates and times without a zone, a time field yields a
+ * claim only if it has a zone.
  *
  * <p>Threading: not thread-safe.
  */

@@ -9,10 +9,13 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A table's constraint on its values. It has the syntax of query conditions, but stricter semantics. A comparison is
- * true only if it holds wherever its field is or should be: in every element of an array, and for every occurrence of a
- * repeated name. It is false only if it fails everywhere, and is otherwise unknown. A value passes only if the whole
- * constraint is true.
+ * A table's constraint on its JSON values. It has the syntax of query conditions, but stricter semantics, with
+ * three-valued logic. A value passes only if the whole constraint is true.
+ *
+ * <p>A field can occur several times in one value: once for each element of an array, or because a name is repeated. A
+ * comparison is true if it holds for all occurrences, false if it fails for all, and otherwise unknown. It is also
+ * unknown if the field is missing or has another type, even in one element of an array. Only {@code is empty} and
+ * {@code is not empty} treat a missing field as an occurrence that is empty.
  *
  * <p>Threading: not thread-safe.
  */

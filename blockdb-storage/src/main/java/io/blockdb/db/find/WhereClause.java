@@ -63,8 +63,8 @@ public record WhereClause(String text, List<FieldRange> ranges, List<Expression>
             }
         }
         for (Expression test : rest) {
-            // Alternatives for one field, as in an "in" list, lie between their smallest and largest value. Add that
-            // range, so that an index on the field can be used.
+            // If the condition lists alternatives for one field, as "in" does, every match lies between the smallest
+            // and the largest alternative. Add that range, so that an index on the field can be used.
             if (test instanceof Junction choice
                     && choice.tests.get(0) instanceof FieldRange first
                     && first.field().isIndexable()

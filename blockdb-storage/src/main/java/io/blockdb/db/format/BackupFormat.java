@@ -57,7 +57,7 @@ public final class BackupFormat {
     /** The name of the file that contains a backup's signed checkpoint. */
     public static final String CHECKPOINT_NAME = "CHECKPOINT";
 
-    /** Name of the file that describes a backup of all shards. */
+    /** The name of the file that describes a backup of all shards. */
     public static final String CUT_NAME = "CUT";
 
     private static final String HEADER_PREFIX = "BlockDB backup ";

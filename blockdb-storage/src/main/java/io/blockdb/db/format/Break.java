@@ -10,8 +10,8 @@ import java.util.Map;
 
 /**
  * A recording gap, which identifiers call a break: an event after which the ledger may lack changes or their authors.
- * Some kinds instead mark the end of such an event's effects. Each is an entry of {@code _breaks} (LEDGER.md, section
- * Recording gaps). Times are in microseconds since the Unix epoch.
+ * {@link Kind#RESUMED} and {@link Kind#AUTHENTICATED} instead mark the end of such an event's effects. Each break is an
+ * entry of {@code _breaks} (LEDGER.md, section Recording gaps). Times are in microseconds since the Unix epoch.
  *
  * @param blocks the number of blocks that preceded the event and survived it
  * @param since the timestamp of the last of those blocks; 0 for a compromised key
@@ -19,7 +19,8 @@ import java.util.Map;
  *     the two histories
  * @param subject the id of a compromised key or, for {@link Kind#RESUMED}, the {@link #key} of the data loss; otherwise
  *     empty
- * @param root for a compromised key, the Merkle root of the last ledger tree for which it is valid; otherwise empty
+ * @param root for a compromised key, the Merkle root of the last ledger tree for which the key is valid; otherwise
+ *     empty
  * @param author the author of the entry; empty if the database itself wrote it
  */
 public record Break(Kind kind, long blocks, long since, long at, String subject, String root, String author) {

@@ -54,8 +54,8 @@ public final class DataDirectory implements Closeable {
     private static final String MEMBER_MARK = RAFT + "/PEER";
     private static final String PAST = "PAST";
     /**
-     * The file that records the location of a server's continuous backup, and distinguishes the server from restored
-     * copies of it.
+     * The name of the file that records where a server writes its continuous backup. The file also distinguishes the
+     * server from restored copies of the server.
      */
     public static final String BACKUP_WRITER = "BACKUP_WRITER";
 
@@ -196,8 +196,9 @@ public final class DataDirectory implements Closeable {
     }
 
     /**
-     * Creates a directory and its lock file, unless they exist. A restore needs this because a power failure can leave
-     * any subset of its files, which {@link #open} would reject as foreign if there were no lock file.
+     * Creates a directory and its lock file, unless they exist. A restore calls this first, because a power failure can
+     * leave any subset of the restored files. Without a lock file, {@link #open} would reject such a directory as not
+     * belonging to BlockDB.
      */
     public static void claim(FileSystem fileSystem, Path root) throws IOException {
         fileSystem.createDirectories(root);
@@ -403,7 +404,7 @@ public final class DataDirectory implements Closeable {
                 fileSystem.syncDirectory(ancestor);
             }
         } catch (AccessDeniedException e) {
-            // This user cannot read the ancestor, and so did not create it or any directory above it.
+            // This process may not read the ancestor, so BlockDB did not create it or any directory above it.
             LOG.debug("{} cannot be synced: {}", ancestor, e.toString());
         }
     }

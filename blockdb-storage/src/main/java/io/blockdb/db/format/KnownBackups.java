@@ -74,7 +74,10 @@ public final class KnownBackups {
         write(fileSystem, root, all);
     }
 
-    /** Durably adds those of the given backups whose directories are not listed yet. Existing lines are kept. */
+    /**
+     * Durably adds each given backup to the list of known backups, unless its directory is already listed. Existing
+     * lines are kept.
+     */
     public static synchronized void addMissing(FileSystem fileSystem, Path root, List<KnownBackup> backups)
             throws IOException {
         Map<Path, KnownBackup> all = new LinkedHashMap<>();

@@ -9,8 +9,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Names and deletes the subdirectories of {@code index/} that hold the sorted runs from which state proofs are built,
- * one for each proved table.
+ * Names and deletes the subdirectories of {@code index/} that hold the sorted run files from which state proofs are
+ * built. Each table with state proofs has one such directory.
  */
 public final class RunDirectories {
     /** The name prefix of the temporary directories in which {@code verify} builds its own runs. */
@@ -21,8 +21,8 @@ public final class RunDirectories {
     private RunDirectories() {}
 
     /**
-     * Returns the name of a table's run directory. It is derived from a hash, because a table name may not be a valid
-     * file name.
+     * Returns the name of the directory for a table's state proof files. It is derived from a hash, because a table
+     * name may not be a valid file name.
      */
     public static String nameOf(TableName table) {
         return PREFIX

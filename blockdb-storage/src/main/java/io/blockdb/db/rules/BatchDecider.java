@@ -63,8 +63,8 @@ public final class BatchDecider implements Decider {
     private final long now;
 
     /**
-     * The check of unique indexes. Created on first use, so it stays null while the feature version is too low for
-     * them.
+     * Checks batches against unique indexes. It is created on first use, and stays null while the ledger's feature
+     * version does not support unique indexes.
      */
     private @Nullable UniqueRule unique;
 
@@ -242,9 +242,9 @@ public final class BatchDecider implements Decider {
     }
 
     /**
-     * Returns the indexes of the puts whose keys are certainly not in the LSM index, found by one bulk look-up. This is
-     * done only for a large batch that begins with a put to a write-once table, and only for that table. Otherwise the
-     * set is empty.
+     * Finds, with one bulk look-up, the puts whose keys are certainly not in the LSM index, and returns their positions
+     * in {@code operations}. The look-up is done only if the batch is large and begins with a put to a write-once
+     * table. It covers only the puts to that table. For any other batch the result is empty.
      */
     private BitSet notIndexed(List<Operation> operations) {
         return operations.size() >= LARGE_BATCH

@@ -87,8 +87,8 @@ final class ConditionRules {
      * Checks that no key in a range has changed, including deleted and expired keys. Returns the number of keys that
      * count against the batch's limit.
      *
-     * <p>Replicas may skip different dead keys. They still reach the same decision, because a skipped key neither
-     * conflicts nor counts.
+     * <p>The scan may skip keys that were already deleted or expired when the range was read. Replicas may skip
+     * different keys, but still reach the same decision, because a skipped key neither conflicts nor counts.
      */
     private int checkRange(Condition.RangeUnchanged condition, int keysMax, Batch batch) throws IOException {
         boolean seesErasures = !batch.hasFormerRules();

@@ -7,8 +7,8 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Lets a proposer find out whether a batch's range conditions cover so many deleted or expired keys that counting them
- * during validation would be slow, or would exceed the key limit.
+ * Detects range conditions that cover many deleted or expired keys. A proposer checks for them because counting those
+ * keys during validation would be slow, or would exceed the batch's key limit.
  */
 public final class DeletedKeys {
     /** The most deleted or expired keys that are still cheap to count. This many take a fraction of a millisecond. */

@@ -57,9 +57,9 @@ public final class ErasuresTable extends SystemTable {
     }
 
     /**
-     * Rejects the erasure if a legal hold or the table's retention period protects the value. The period is checked
-     * against the proposal's time, not the block's, so an earlier block with a timestamp in the future cannot end it
-     * early.
+     * Rejects the erasure if a legal hold or the table's retention period protects the value. The retention period is
+     * compared with the proposal's time, not with the block's timestamp. An earlier block that is dated in the future
+     * therefore cannot shorten the period.
      */
     private static void requireUnprotected(SystemOperation op, DecisionView.Entry entry, long sequence)
             throws IOException {

@@ -38,7 +38,8 @@ public final class OpenParts {
     }
 
     /**
-     * Caches the open parts after a block that was just appended.
+     * Caches the parts of cross-shard transactions that are prepared but unresolved after the block that was just
+     * appended.
      *
      * @param entries the number of ledger entries up to the end of that block
      */
@@ -48,7 +49,8 @@ public final class OpenParts {
     }
 
     /**
-     * Returns the parts that are open at a point in the ledger, in ledger order.
+     * Returns the parts of cross-shard transactions that are prepared but unresolved at a point in the ledger, in
+     * ledger order.
      *
      * @param entries the number of ledger entries up to that point, which must be the end of a batch
      */
@@ -83,8 +85,9 @@ public final class OpenParts {
     }
 
     /**
-     * Returns the part whose head entry in {@code _parts} has the given sequence, even if its transaction has since
-     * ended.
+     * Returns this shard's part of a cross-shard transaction, even if the transaction has since ended.
+     *
+     * @param sequence the sequence of the part's head, which is its last entry in {@code _parts}
      */
     public OpenPart prepared(long sequence) throws IOException {
         byte[] key = PartsTable.key(sequence);

@@ -77,8 +77,8 @@ final class PartRules {
 
     /**
      * Begins to validate a batch that ends with a step of two-phase commit, by looking up the step's transaction.
-     * Returns the final decision if the step resolves a part or repeats an earlier step. Returns null if the batch's
-     * conditions and operations must still be validated.
+     * Returns the final decision if the step commits or aborts a transaction that is prepared in this shard, or if it
+     * repeats an earlier step. Returns null if the batch's conditions and operations must still be validated.
      */
     @Nullable
     Decision begin(Batch batch, Operation.Step step) throws IOException {
@@ -158,10 +158,10 @@ final class PartRules {
     }
 
     /**
-     * Adds the reads and writes of a batch's erasures to its footprint. An erasure counts as a write of the erased
-     * entry's key, because a prepared transaction that has read the value may be about to write a copy. It also reads
-     * the retention rule and the legal holds, so it waits for a prepared change to them, which other shards may already
-     * have applied.
+     * Adds the keys that a batch's erasures read and write to the batch's footprint. An erasure counts as a write of
+     * the erased entry's key, because a prepared transaction that has read the value may be about to write a copy. An
+     * erasure also counts as a read of the table's retention rule and of all legal holds. It must wait for a prepared
+     * transaction that changes those, because other shards may already have applied the change.
      */
     private void addErased(Batch batch, Footprint keys) throws IOException {
         for (Operation operation : batch.operations()) {
@@ -225,8 +225,9 @@ final class PartRules {
     }
 
     /**
-     * Prepares a part of a cross-shard transaction. Instead of the given entries, it adds an intention for each to
-     * {@code _parts}, followed by the part's head entry.
+     * Prepares this shard's part of a cross-shard transaction. The given entries are not written to their tables yet.
+     * Each is stored in {@code _parts} as an <i>intention</i>, followed by a <i>head</i> entry that describes the
+     * transaction and its locks.
      */
     Decision prepare(Batch batch, Operation.Prepare prepare, List<Planned> entries) {
         if (open.size() >= OPEN_MAX) {
@@ -261,8 +262,8 @@ final class PartRules {
     }
 
     /**
-     * Returns the commit record for {@code _tx}, which commits a cross-shard transaction in its home shard. It follows
-     * {@code entries}, the home's own writes.
+     * Returns the entry of {@code _tx} that commits a cross-shard transaction. It is written in the transaction's home
+     * shard, which decides the outcome, directly after {@code entries}, the transaction's writes to that shard.
      */
     static Planned decision(Batch batch, Operation.Decide decide, List<Planned> entries) {
         return outcome(decide, new CommitRecord(entries.size(), digest(batch, entries), decide.parts()).encode());
@@ -311,8 +312,8 @@ final class PartRules {
     }
 
     /**
-     * Returns the entries that a committed part writes, exactly as they were prepared. Table definitions among them
-     * take effect now.
+     * Returns the entries that a committed cross-shard transaction writes in this shard, exactly as they were prepared.
+     * Table definitions among them take effect now.
      */
     private List<Planned> intended(OpenPart part) throws IOException {
         List<Planned> entries = new ArrayList<>(part.entries() + 1);
@@ -327,8 +328,8 @@ final class PartRules {
     }
 
     /**
-     * Returns the entries that erase the salted values which an aborted transaction had prepared. No user could request
-     * that later, because the values never appear under their keys.
+     * Returns the entries that erase the salted values which an aborted transaction had prepared. A user could not
+     * request these erasures later, because the values never appear under their keys.
      */
     private List<Planned> erasures(OpenPart part) throws IOException {
         List<Planned> entries = new ArrayList<>();

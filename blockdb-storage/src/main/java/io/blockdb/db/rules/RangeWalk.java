@@ -28,7 +28,10 @@ final class RangeWalk implements Closeable {
     /** The current key, or null before the first call of {@link #next}. */
     private byte @Nullable [] key;
 
-    /** Whether the current key was reported as dead, so that {@link #next} may skip further dead keys. */
+    /**
+     * Whether {@link #skipDead} reported the current key as deleted or expired, so that {@link #next} may skip further
+     * such keys.
+     */
     private boolean maySkipDead;
 
     /**

@@ -168,8 +168,9 @@ public final class StateTable extends SystemTable {
     }
 
     /**
-     * Checks the format of an entry of {@code _state}, and the feature version. {@code TableAudit} checks the rules for
-     * roots together with their hashes, because it reads a table's roots in order.
+     * Checks the format of an entry of {@code _state}, and that the feature version allows it. The rules for a table's
+     * Merkle roots are not checked here. {@code TableAudit} checks them together with the hashes, because it reads the
+     * roots in order.
      */
     @Override
     public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, SystemTableHistory history)

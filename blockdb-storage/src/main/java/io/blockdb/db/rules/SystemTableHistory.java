@@ -101,7 +101,10 @@ public final class SystemTableHistory {
         this.erasures = erasures;
     }
 
-    /** Returns the sequences of the head entries of all prepared, unresolved parts of cross-shard transactions. */
+    /**
+     * Returns a sequence for each cross-shard transaction that is prepared but unresolved in this ledger: that of its
+     * last (head) entry in {@code _parts}.
+     */
     public LongStream openParts() {
         return parts.values().stream().mapToLong(OpenPart::sequence);
     }

@@ -40,7 +40,10 @@ public final class TotalsTable extends SystemTable {
         }
     }
 
-    /** Returns an error message if the totals name a different shard than the ledger's, and otherwise null. */
+    /**
+     * Returns an error message if a value of {@code _totals} has a different shard number or shard count than the
+     * ledger, and otherwise null.
+     */
     public static @Nullable String misplaced(Totals totals, StateTable.Place shardPosition) {
         return totals.shard() == shardPosition.shard() && totals.shards() == shardPosition.shards()
                 ? null

@@ -23,9 +23,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces unique indexes, as specified in LEDGER.md. A put <i>claims</i> each combination of its values in the indexed
- * fields. Uniqueness is checked on the state after the whole batch, so two keys can swap their values. Of the earlier
- * puts with a claim, only the newest can still hold it, so checking a claim costs one look-up.
+ * Enforces unique indexes, as specified in LEDGER.md. A <i>claim</i> is a key in a unique index. A put has one claim
+ * for each combination of its values in the indexed fields. Uniqueness is checked on the state after the whole batch,
+ * so two records can swap their values. If several earlier puts had the same claim, only the newest can still hold it,
+ * so checking a claim costs one look-up.
  *
  * <p>Threading: confined to the thread that holds the commit lock. Each instance serves one proposal.
  */
@@ -68,8 +69,8 @@ final class UniqueRule {
     }
 
     /**
-     * Checks a batch against the unique indexes, and records its claims for later batches. Call it only after all other
-     * checks have passed.
+     * Checks a batch against the unique indexes, and records its index keys (claims) for checking later batches. Call
+     * this method only after all other checks have passed.
      *
      * @param entries the entries that the batch adds, in the order of its operations
      * @throws RefusedException if the batch violates a unique index; nothing was changed
@@ -182,8 +183,8 @@ final class UniqueRule {
         }
 
         /**
-         * Returns the put of an earlier batch that would still hold a claim after this batch, or null if the claim is
-         * free.
+         * Returns the put of an earlier batch that would still hold the given unique index key after this batch, or
+         * null if the index key is free.
          */
         private @Nullable Claimant earlierHolder(UniqueIndex index, Claim claim, byte[] bytes) throws IOException {
             Claimant put = newestNotErased(index, claim, bytes);
@@ -196,8 +197,8 @@ final class UniqueRule {
         }
 
         /**
-         * Returns the newest put of an earlier batch that has a claim and is not erased, or null. Erased puts must
-         * never count, because members remove them from their indexes at different times.
+         * Returns the newest put of an earlier batch that has the given unique index key and is not erased, or null.
+         * Erased puts must never count, because members remove them from their indexes at different times.
          */
         private @Nullable Claimant newestNotErased(UniqueIndex index, Claim claim, byte[] bytes) throws IOException {
             List<Claimant> planned = accepted.getOrDefault(claim, List.of());
@@ -240,7 +241,8 @@ final class UniqueRule {
     }
 
     /**
-     * Returns a short claim as it is, and otherwise its hash. This saves memory, because a claim can have 500 bytes.
+     * Returns a unique index key unchanged if it is shorter than a hash, and otherwise its hash. This saves memory,
+     * because such a key can have 500 bytes.
      */
     private static byte[] shortened(byte[] claim) {
         return claim.length < Hash.LENGTH ? claim : MerkleTree.leafHash(claim).toBytes();

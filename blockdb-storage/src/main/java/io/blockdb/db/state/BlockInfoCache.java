@@ -33,7 +33,9 @@ public final class BlockInfoCache implements BlockSummaries {
      */
     private static final int RUN_BYTES = BLOCK_BYTES + 80;
 
-    /** The base-2 logarithm of the number of sequences per cached run, in a block with several authors. */
+    /**
+     * A block with several authors is cached in ranges of sequences. This is the base-2 logarithm of a range's length.
+     */
     private static final int RUN_BITS = 5;
 
     private final LedgerState state;
@@ -41,8 +43,8 @@ public final class BlockInfoCache implements BlockSummaries {
     private final Cache<Long, BlockInfo> byHeight;
 
     /**
-     * The cached runs, by first sequence. Two runs overlap only if their segment was compressed between the look-ups,
-     * and then both are correct.
+     * The cached sequence ranges, each within one block, keyed by first sequence. Two ranges overlap only if their
+     * ledger segment was compressed between the two look-ups, and then both are correct.
      */
     private final SortedCache<Run> runs;
 
@@ -123,8 +125,8 @@ public final class BlockInfoCache implements BlockSummaries {
     }
 
     /**
-     * Returns the run that contains a sequence without reading its block: from the cache, or from the block's outline
-     * in a compressed segment. Returns null if neither has it.
+     * Returns the block and author information for a sequence, without reading the block's body. It comes from the
+     * cache, or from the summary (outline) of the block in a compressed segment. Returns null if neither has it.
      */
     private @Nullable Run runWithoutBody(long sequence) throws IOException {
         Run run = cached(sequence);

@@ -38,8 +38,8 @@ public final class Breaks {
     private final boolean readOnly;
 
     /**
-     * The recording gaps in the {@link BreaksFile}. In a read-only database, this also keeps those that the writer has
-     * since removed from it. Modified under this object's monitor.
+     * The recording gaps in the {@link BreaksFile}. In a read-only database, the list also keeps the gaps that the
+     * writing process has since removed from the file. Modified under this object's monitor.
      */
     private volatile List<Break> stored;
 
@@ -57,8 +57,8 @@ public final class Breaks {
     @FunctionalInterface
     public interface Access {
         /**
-         * Returns the server's current authentication mode, which is {@link Breaks#accessOf} for the ledger that stores
-         * the principals. Returns null while the mode is unknown.
+         * Returns the server's current authentication mode, or null while it is unknown. The mode is the result of
+         * {@link Breaks#accessOf} for the ledger that stores the principals.
          */
         Break.@Nullable Kind now() throws IOException;
     }
@@ -117,8 +117,9 @@ public final class Breaks {
     }
 
     /**
-     * Returns {@code AUTHENTICATED} for a server that requires authentication, and {@code UNAUTHENTICATED} for one that
-     * does not although the ledger has principals. Returns null if it does not and there are no principals.
+     * Returns the kind of recording gap that describes a server's authentication mode. That is {@code AUTHENTICATED} if
+     * the server requires authentication. Otherwise it is {@code UNAUTHENTICATED} if the ledger has principals, and
+     * null if the ledger has none.
      */
     public Break.@Nullable Kind accessOf(boolean authenticates) throws IOException {
         if (authenticates) {

@@ -18,10 +18,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Computes {@link DiskUse}. Measuring the fraction of the ledger that values occupy is slower than reading file sizes,
- * so it is cached until the ledger has grown by a sixteenth. The growth rate is cached for ten minutes.
+ * so that fraction is cached until the ledger has grown by a sixteenth. The growth rate is cached for ten minutes.
  *
  * <p>The growth rate is the median over eight equal slices of a period. An import or a load test fills only a few
- * slices, and so does not distort it.
+ * slices, and so does not distort the median.
  *
  * <p>Threading: thread-safe.
  */

@@ -16,7 +16,8 @@ import org.slf4j.LoggerFactory;
  * release impossible.
  *
  * <p>A ledger does not record which release last wrote to it, but its first entry names the release that created it.
- * That release and all later ones may have been in use, so a change that excludes any of them causes a warning.
+ * That release and all later ones may have been in use. A change therefore causes a warning if any of those releases
+ * can no longer open the ledger.
  *
  * <p>Threading: thread-safe.
  */
@@ -24,8 +25,8 @@ public final class DowngradeWarning {
     private static final Logger LOG = LoggerFactory.getLogger(DowngradeWarning.class);
 
     /**
-     * All releases, oldest first. The builds of 0.1 support different feature versions, but none a higher one than 0.2
-     * does.
+     * All releases, oldest first. Builds of 0.1 differ in the feature versions that they support, but none supports a
+     * higher version than 0.2 does.
      */
     private static final List<Release> RELEASES = List.of(
             new Release("0.1", 8, false),

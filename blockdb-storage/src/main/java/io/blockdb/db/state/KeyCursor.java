@@ -65,12 +65,12 @@ public final class KeyCursor implements Closeable {
     private boolean valueRead;
 
     /**
-     * The number of consecutive keys before the current one whose values were read, while moving with {@link #next}.
-     * This is the length of the current value scan.
+     * The length of the current sequential scan of values: for how many consecutive keys before the current one the
+     * caller read the value and then called {@link #next}.
      */
     private long valuesBefore;
 
-    /** The value of {@link #valuesBefore} up to which (exclusive) disk reads have already been started. */
+    /** How far values have been prefetched: the exclusive end, counted in keys like {@link #valuesBefore}. */
     private long prefetchedEnd;
 
     /** Reads upcoming values ahead of the cursor. Null until a scan first needs it. */

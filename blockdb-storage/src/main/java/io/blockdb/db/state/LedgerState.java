@@ -159,7 +159,7 @@ public final class LedgerState implements OpenLedger {
         return level;
     }
 
-    /** The ledger's id, or null if the ledger has no block yet. */
+    /** Returns the ledger's id, or null if the ledger has no block yet. */
     public @Nullable LedgerId ledgerId() {
         return ledgerId;
     }
@@ -471,8 +471,8 @@ public final class LedgerState implements OpenLedger {
     }
 
     /**
-     * The erased values as seen by a read-only database. The writing process may have erased more than {@code known}
-     * reports, which a refresh reveals.
+     * The erased values as seen by a read-only database. The writing process may have erased more values than
+     * {@code known} reports. Refreshing the database reveals those erasures.
      */
     private record FollowedErasures(Refresher refresher, ErasedValues known) implements ErasedValues {
         @Override

@@ -15,8 +15,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the principals in a {@link ReadView}. A single sign-on principal that is stored under a placeholder name is
- * returned with the name in its identity, unless that identity was erased.
+ * Reads the principals in a {@link ReadView}. A single sign-on principal may be stored under a placeholder name. It is
+ * then returned with the real name from its identity entry, unless that entry was erased.
  */
 public final class PrincipalReader {
     public static final String SIGN_ON_PREFIX = "sso-";

@@ -82,8 +82,9 @@ public final class ReadView {
     }
 
     /**
-     * Returns whether an entry found in a table is certainly its key's newest. That is so if the view is complete. With
-     * a corrupt ledger it holds only for write-once tables, whose keys have one entry.
+     * Returns whether an entry that this view finds in the table is certainly the newest for its key. That is always so
+     * if the ledger is intact. A corrupt ledger may hide newer entries, so it is then true only for write-once tables,
+     * whose keys have one entry.
      */
     private boolean isFinal(TableName table) {
         return corruption == null || state.catalog().of(table).policy() == TablePolicy.WRITE_ONCE;

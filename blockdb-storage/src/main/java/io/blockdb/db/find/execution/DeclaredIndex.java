@@ -69,8 +69,8 @@ final class DeclaredIndex {
     }
 
     /**
-     * Returns the lock that is held while entries are added to this index. A unique index has its own, because writes
-     * wait for it. All other indexes share one.
+     * Returns the lock that is held while entries are added to this index. Each unique index has a lock of its own,
+     * because writes wait for that index to be updated. All other indexes share one lock.
      */
     Lock adding() {
         return updateLock;

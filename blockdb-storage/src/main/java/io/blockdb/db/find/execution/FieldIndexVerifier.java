@@ -132,8 +132,8 @@ public final class FieldIndexVerifier {
             return report;
         }
         long begin = Duty.MACHINE.nanos();
-        // Check the state proofs' unsaved runs first, so that a run which is saved concurrently is not missed by both
-        // checks.
+        // StateAudit checks only the state proof files that are listed in RUNS. Check the unlisted files first, so that
+        // a file which becomes listed in between is not missed by both checks.
         List<Failure> unsavedRuns = provers == null ? List.of() : provers.verifyUnsavedRuns();
         List<Failure> failures = new ArrayList<>(StateAudit.run(state, directory, options, scope));
         unsavedRuns.stream().filter(failure -> !failures.contains(failure)).forEach(failures::add);
@@ -156,8 +156,9 @@ public final class FieldIndexVerifier {
     }
 
     /**
-     * Checks the manifest of each index on disk. Opening an index silently discards a corrupt one, so the comparison
-     * with the ledger would find nothing. Returns the sequences of the indexes that can be compared.
+     * Checks the manifest of each index on disk. This is a separate check because opening an index silently discards a
+     * corrupt manifest, so comparing the index with the ledger would not reveal the corruption. Returns the sequences
+     * of the indexes that can be compared.
      */
     private Set<Long> checkManifests() throws IOException {
         Set<Long> intact = new TreeSet<>();

@@ -76,8 +76,8 @@ public final class FieldIndexes implements AutoCloseable {
     private static final long UNSAVED_MAX = 1_000_000;
 
     /**
-     * The number of unflushed ledger entries from which an index is flushed on close. Below this and
-     * {@link #FLUSHED_AT_CLOSE_BYTES_MIN}, the next open indexes them again instead.
+     * An index is flushed on close if it has at least this many unflushed ledger entries, or at least
+     * {@link #FLUSHED_AT_CLOSE_BYTES_MIN} bytes in memory. Otherwise the next open indexes those entries again.
      */
     private static final long FLUSHED_AT_CLOSE_MIN = 10_000;
 
@@ -125,8 +125,9 @@ public final class FieldIndexes implements AutoCloseable {
     private final Lock sharedUpdateLock = new ReentrantLock(true);
 
     /**
-     * The background task that updates, flushes and compacts the indexes. It is stopped only after the writes, which
-     * may wait for it. It counts as stuck only after an hour, because one compaction of a large index is a single step.
+     * The background task that updates, flushes and compacts the indexes. A write may wait for this task, so on close
+     * the task is stopped only after all writes have ended. It counts as stuck only after an hour, because a whole
+     * compaction of a large index is a single step.
      */
     private final Duty duty = new Duty("field_indexes", "updating the indexes of fields", this::advance)
             .retryAfter(Duration.ofSeconds(1), Duration.ofSeconds(1))
@@ -308,8 +309,8 @@ public final class FieldIndexes implements AutoCloseable {
     }
 
     private boolean isOutdated(long entries) {
-        // A read-only database cannot rely on newestDeclaration, because it finds some definitions in SSTables of the
-        // writing process instead of inserting them.
+        // A read-only database cannot rely on newestDeclaration, which is updated on insertion. Some index definitions
+        // reach such a database in SSTables of the writing process, and are never inserted.
         return stale
                 || (entries > definitionsReadUpTo
                         && (options.readOnly() || state.index().newestDeclaration() >= definitionsReadUpTo));
@@ -509,8 +510,8 @@ public final class FieldIndexes implements AutoCloseable {
     }
 
     /**
-     * Returns the current secondary indexes for a query. A read-only database first reopens those for which the writing
-     * process has newer files, if it would otherwise have to index many entries in memory.
+     * Returns the current secondary indexes for a query. In a read-only database, an index that is far behind is first
+     * reopened if the writing process has newer files for it. That avoids indexing many entries in memory.
      */
     Map<Long, DeclaredIndex> searchable(long entries) throws IOException {
         if (options.readOnly()) {

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class IndexSearch {
     /**
-     * The maximum size of {@link #countedAt}. Further records with several index entries are read again at each of
-     * those entries.
+     * The maximum number of records in {@link #countedAt}, which deduplicates records that have several index entries.
+     * A record that no longer fits is read again at each of its index entries.
      */
     private static final int COUNTED_AT_MAX = 50_000;
 

@@ -10,10 +10,12 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits a query's overhead from using a secondary index: catching the index up, and skipping outdated entries and
- * duplicates from arrays. That overhead can exceed the cost of a table scan. So this class steps through the table's
- * keys alongside, and each key grants the work that reading its record would cost. When the keys run out, the query
- * abandons the index. The unit of work is one index entry.
+ * Makes a query abandon a secondary index once the index's overhead exceeds the cost of a table scan. The overhead
+ * consists of catching the index up, and of skipping outdated entries and duplicates from arrays. It is measured in
+ * index entries.
+ *
+ * <p>To estimate the cost of a scan, this class steps through the table's keys as the overhead grows. Each key raises
+ * the budget by the cost of reading its record. When the keys run out, the budget is exhausted.
  *
  * <p>Threading: not thread-safe.
  */
@@ -52,7 +54,8 @@ final class IndexWorkBudget implements Closeable {
             allowed += SearchBudget.workOfEntry(nextValueLength());
             counted++;
         }
-        // The table has more keys than the query may scan, so they grant no more work. A fixed limit still applies.
+        // The table has more keys than the query may scan, so the budget cannot grow further. A fixed limit still
+        // applies.
         if (work > allowed && work / SearchBudget.WORK_OF_KEY > Query.SCAN_MAX) {
             throw new BudgetExceededException(null);
         }

@@ -61,7 +61,7 @@ public final class UniqueLookup implements UniqueIndexes {
     public @Nullable Claimant newest(UniqueIndex unique, byte[] claim, long before) throws IOException {
         boolean repaired = false;
         for (; ; ) {
-            state.checkWritable(); // Throws on close, which thus need not wait for a whole rebuild.
+            state.checkWritable(); // Throws once closed, so close() need not wait for a rebuild.
             DeclaredIndex index =
                     Objects.requireNonNull(indexes.declared(applied()).get(unique.sequence()));
             if (index.index().reached().entries() < applied()) {

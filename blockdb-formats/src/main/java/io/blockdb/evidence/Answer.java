@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Answer(EvidenceQuestion question, List<Evidence.Part> parts) {
     /**
-     * The queried range of blocks in one ledger, and what the file shows of it.
+     * The queried range of blocks in one ledger, and what the file shows of that range.
      *
      * @param start the height of the period's first block
      * @param end the height after the period's last block
@@ -28,8 +28,9 @@ public record Answer(EvidenceQuestion question, List<Evidence.Part> parts) {
      * @param endTime the timestamp of the block before {@code end}, in microseconds since the Unix epoch
      * @param listed the sequences of the period's writes and erasures that belong to the result
      * @param writes how many of the listed entries are writes
-     * @param count the signed count of the table's writes in the period; null if the part has none
-     * @param rootHeight the height of the later of the blocks that contain the part's two table roots; -1 without roots
+     * @param count the signed count of the table's writes in the period; null if the file has none for this ledger
+     * @param rootHeight the height of the later of the two blocks that contain the table roots around the period; -1
+     *     without roots
      */
     public record Period(
             long start,
@@ -68,26 +69,26 @@ public record Answer(EvidenceQuestion question, List<Evidence.Part> parts) {
     }
 
     /**
-     * Returns the smallest number of signers among the parts' counts. Returns 0 if a part has no count, or too few
-     * signers.
+     * Returns the smallest number of signers that have signed any ledger's count of writes. Returns 0 if a ledger has
+     * no such count, or a count with too few signers.
      */
     int signers() {
         return counts().mapToInt(Count::signers).min().orElseThrow();
     }
 
-    /** Returns the number of writes in the period according to the signed counts, summed over all parts. */
+    /** Returns the number of writes in the period according to the signed counts, summed over all ledgers. */
     long counted() {
         return counts().mapToLong(Count::writes).sum();
     }
 
-    /** Returns the number of writes that the result lists, summed over all parts. */
+    /** Returns the number of writes that the result lists, summed over all ledgers. */
     long shown() {
         return periods().stream().mapToLong(Period::writes).sum();
     }
 
     /**
-     * Returns the cross-shard snapshot that ends just before the given bound, the start or the end, of each ledger's
-     * period.
+     * Returns the cross-shard snapshot that ends just before one bound of each ledger's period. {@code bound} selects
+     * either the start or the end.
      */
     public Cut cut(ToLongFunction<Period> bound) {
         return new Cut(

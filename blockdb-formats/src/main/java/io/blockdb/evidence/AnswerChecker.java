@@ -25,9 +25,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the lines that occur only in the part of an evidence file that answers a query: the listed entries, the count,
- * the roots or totals, and the state proofs. It follows the steps of docs/internals/evidence-questions.md.
- * {@link EvidencePartChecker} reads all other lines.
+ * Checks the lines that an evidence file has only if it answers a query: the listed entries, the signed count of
+ * writes, the table roots or totals, and the state proofs. An instance checks one <i>part</i>, which is the file's
+ * section for one ledger. It follows the steps of docs/internals/evidence-questions.md. {@link EvidencePartChecker}
+ * reads all other lines.
  *
  * <p>Threading: not thread-safe. An instance is used once.
  */
@@ -46,16 +47,16 @@ final class AnswerChecker {
     private Coverage.Proves proves = Coverage.Proves.NOTHING;
 
     /**
-     * The table's cumulative entry count according to the later of the two roots or totals, which cover the first
-     * {@link #laterBlocks} blocks.
+     * The table's cumulative entry count over the ledger's first {@link #laterBlocks} blocks. Both numbers come from
+     * the later of the two table roots, or {@link Totals}, that enclose the period.
      */
     private long laterEntries;
 
     private long laterBlocks;
 
     /**
-     * Whether every state proof has a root that itself covers the queried state. False if one relies on the signers'
-     * confirmation that the table has not changed since its root.
+     * Whether the table root in every state proof itself covers the queried snapshot. False if a state proof instead
+     * relies on the signers' confirmation that the table has not changed since the root.
      */
     private boolean statesHaveRoots = true;
 
@@ -75,8 +76,8 @@ final class AnswerChecker {
     }
 
     /**
-     * Checks that the part has only entries that the period needs, and determines which of them belong to the result.
-     * For a filtered log, this reads the line {@code listed}.
+     * Checks that this ledger's section of the file has only entries that the period needs, and determines which of
+     * those entries belong to the result. For a filtered log, this reads the line {@code listed}.
      */
     void entries(List<Evidence.Revision> revisions) throws MalformedException, ProofException {
         for (List<Evidence.Revision> history : Answer.byKey(revisions).values()) {
@@ -113,8 +114,8 @@ final class AnswerChecker {
     }
 
     /**
-     * Reads and checks the evidence of completeness: the count, the roots or totals, and the state proofs. Returns the
-     * part's period.
+     * Reads and checks the evidence of completeness: the signed count of writes, the table roots or {@link Totals}, and
+     * the state proofs. Returns the queried period in this ledger.
      */
     Answer.Period completeness(List<Evidence.Revision> revisions) throws MalformedException, ProofException {
         boolean hasPeriod = question.kind() != EvidenceQuestion.Kind.FIND;
@@ -125,13 +126,13 @@ final class AnswerChecker {
         if (hasTotals) {
             totals(count, Corrections.count(revisions, start));
         }
-        // A single member can write false roots or totals. With a threshold above 1, they therefore prove nothing
-        // unless enough signers have also signed the count.
+        // A single member can write false table roots or totals. With a threshold above 1, those therefore prove
+        // nothing unless enough signers have also signed the count of writes.
         if (keyring.threshold() > 1 && (count == null || count.signers() == 0)) {
             proves = Coverage.Proves.NOTHING;
         }
-        // Roots or totals require state proofs. Otherwise a file that shows an outdated value as "before" would count
-        // as proved.
+        // A proof by table roots or totals must come with state proofs. Otherwise a file that shows an outdated value
+        // as "before" would count as proved.
         if (hasRoots || hasTotals || part.isNext("state")) {
             for (List<Evidence.Revision> history : Answer.byKey(revisions).values()) {
                 for (long blocks : question.provedAt(start, end)) {
@@ -162,8 +163,8 @@ final class AnswerChecker {
     Coverage coverage() {
         boolean writesDetermineRows =
                 beginning.tellsOfBreaks() ? question.isAnsweredByWrites() : listedWrites() == writes.size();
-        // The later root must reach the end of the period. An idle table's old root matches the writes, but says
-        // nothing about later blocks.
+        // The later table root must reach the end of the period. An idle table's old root has the right entry count,
+        // but says nothing about later blocks.
         boolean reaches = laterBlocks >= end || (question.to() == null && laterBlocks > start);
         return proves != Coverage.Proves.NOTHING && writesDetermineRows && reaches && statesHaveRoots
                 ? part.coverage.build(proves, Math.min(laterBlocks, end))
@@ -193,8 +194,8 @@ final class AnswerChecker {
     }
 
     /**
-     * Rejects the part if its signed count, or an unfiltered list of writes, is below the number of writes that the
-     * roots or totals show within the period.
+     * Rejects the file if it understates the period's writes. The table roots or totals prove that there are at least
+     * {@code shown}. The signed count must reach that number, and so must the file's writes if the query has no filter.
      */
     private void requireAtLeast(long shown, String by, Answer.@Nullable Count count) throws ProofException {
         String numbers = "the " + by + " show at least " + shown;
@@ -248,8 +249,8 @@ final class AnswerChecker {
     }
 
     /**
-     * Reads a record's state proof after the given number of blocks. It must find the same newest entry as the file
-     * shows for those blocks, or none if the file shows none.
+     * Reads the state proof for a record in the snapshot after the given number of blocks. The proof must find the same
+     * newest entry as the file shows for those blocks, or no entry if the file shows none.
      */
     private void state(List<Evidence.Revision> history, long blocks) throws MalformedException, ProofException {
         ProvedEntry oldest = history.get(0).entry();

@@ -22,8 +22,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The request for one part of a query's evidence file: the query, and the values that all parts must share. Cluster
- * members send this record to each other.
+ * The request for one ledger's section (part) of a query's evidence file: the query, and the values that all parts must
+ * share. Cluster members send this record to each other.
  *
  * @param question the query
  * @param authors the query's author filter, with principal names also resolved to ids. It is resolved once, because
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *     epoch
  * @param toTime the corresponding time for the end of the period
  * @param made when the creation of the file began, in microseconds since the Unix epoch
- * @param page the {@link EvidencePage#hash} of the HTML page around the parts
+ * @param page the {@link EvidencePage#hash()} of the HTML page around the parts
  * @param rights what the requester is permitted to see
  * @param complete whether to include the evidence of completeness: the count, the roots or totals, and the state proofs
  */
@@ -62,8 +62,9 @@ public record AnswerRequest(
                     "the period is empty, because a date means its end: for one day, give the day before as 'from'");
         }
         List<String> authors = question.diff().authors();
-        // Resolving the points in time needs no keys, so the range is normally empty. With an author filter, only the
-        // actual changes can reveal that an end user's name was mistaken for a principal's.
+        // The following diff serves to resolve the points in time, which needs no keys, so its range is normally empty.
+        // With an author filter it covers the real range, because only the actual changes can reveal that an end user's
+        // name was mistaken for a principal's.
         KeyRange keys = authors.isEmpty() ? KeyRange.between(new byte[1], new byte[1]) : question.range();
         StoreSnapshot end = Task.await(store.read(EvidenceQuestion.point(question.to())));
         DiffResult resolved = end.diff(
@@ -115,8 +116,8 @@ public record AnswerRequest(
 
     /**
      * Returns the request to send to a member that may run release 0.5.0. For a query that selects only
-     * {@link Corrections}, it omits the evidence of completeness, for which that release would disclose all other
-     * corrected records with their values.
+     * {@link Corrections}, the returned request asks for no evidence of completeness. To provide that evidence, release
+     * 0.5.0 would disclose all other corrected records with their values.
      */
     public AnswerRequest forOlderMember() {
         return Corrections.areAskedBy(question)

@@ -31,8 +31,8 @@ final class AnswerSelector {
     private static final int HISTORY_BYTES = 1 << 20;
 
     /**
-     * A generous estimate of a receipt's size in bytes, like {@link #STATE_BYTES} for a state proof, so that the
-     * shorter period which {@link #laterStart} suggests will fit.
+     * A generous estimate of a receipt's size in bytes. {@link #STATE_BYTES} is the same for a state proof. Both err on
+     * the high side, so that the shorter period which {@link #laterStart} suggests fits into a file.
      */
     private static final int RECEIPT_BYTES = 4 << 10;
 
@@ -118,8 +118,8 @@ final class AnswerSelector {
         byte[] key = change.key();
         if (keys.add(key)) {
             long before = Math.max(0, from.newestSequence(question.table(), key));
-            // The change's events name the older entries that were erased in the period. If the events are truncated,
-            // scan the whole history for them.
+            // The change's events name the older entries that were erased in the period. If the list of events is
+            // truncated, scan the key's whole history for those entries.
             for (long next = change.eventCount() > change.events().size() ? 0 : before; next >= 0; ) {
                 HistoryPage page = to.history(question.table(), key, next, HISTORY_ENTRIES, HISTORY_BYTES);
                 for (Revision entry : page.revisions()) {
@@ -145,9 +145,9 @@ final class AnswerSelector {
     }
 
     /**
-     * Suggests a later start time for a period that is too large, such that the remainder is estimated to fit into
-     * {@code bytesMax}. Returns microseconds since the Unix epoch, or null if even the newest writes alone are too
-     * large.
+     * Suggests a later start time for a period that is too large, such that the rest of the period is estimated to fit
+     * into {@code bytesMax}. Returns microseconds since the Unix epoch, or null if no later start helps, as when even
+     * the newest writes alone are too large.
      *
      * @param states the number of state proofs that each record needs
      */

@@ -38,14 +38,14 @@ public final class AnswerWriter {
     static final int FIRST_VERSION = 3;
 
     /**
-     * The maximum number of attempts to write a part. An attempt is discarded if a concurrently committed block moves a
-     * bound of the period.
+     * The maximum number of attempts to write a ledger's section of the file. An attempt is discarded if a concurrently
+     * committed block moves a bound of the period.
      */
     private static final int ATTEMPTS = 3;
 
     /**
-     * How many of the table's entries in {@code _state} are searched for the roots next to a bound of the period. Few
-     * suffice, because a root is written soon after the blocks that it covers.
+     * How many of the table's entries in {@code _state} are searched for the table roots next to a bound of the period.
+     * Few suffice, because a root is written soon after the blocks that it covers.
      */
     private static final int ROOTS_NEARBY = 16;
 
@@ -58,7 +58,10 @@ public final class AnswerWriter {
     private final @Nullable ShardLayout layout;
     private final int bytesMax;
 
-    /** Whether the part includes state proofs. Cleared if the table root that they need cannot be written. */
+    /**
+     * Whether this ledger's section of the file includes state proofs. Cleared if the table root that those proofs need
+     * cannot be written.
+     */
     private boolean proved;
 
     private EvidenceWriter part;
@@ -72,7 +75,7 @@ public final class AnswerWriter {
     }
 
     /**
-     * Prepares to write the part of one ledger.
+     * Prepares to write one ledger's section (part) of the file.
      *
      * @param bytesMax the part's size limit in bytes: what earlier parts have left of {@link EvidenceWriter#BYTES_MAX}
      */
@@ -107,7 +110,8 @@ public final class AnswerWriter {
         writeRoot(); // The checkpoint must cover the last write's root.
         Checkpoint head = checkpoints.run();
         Blocks period = period(head.treeSize(), head.treeSize());
-        // Count first. A long count makes the caller retry, and each retry would repeat all work that precedes it.
+        // Count the writes first. If counting takes too long, the caller has to retry, and each retry would repeat all
+        // work done before the count.
         Checkpoint count = count(period, head);
         try {
             // Confirm the root again: in version 3, the checkpoint of a state proof must extend the part's checkpoint.
@@ -139,17 +143,17 @@ public final class AnswerWriter {
             long openEnd = attempt < ATTEMPTS ? openEnd(time, admin) : size();
             Blocks period = period(size(), openEnd);
             confirmRoot(period.end);
-            // Record no totals in the last attempt. While the clock is behind the query's time, their own block moves
-            // the period's end.
+            // Record no totals in the last attempt. If the query's end time is still ahead of the clock, the block with
+            // the totals falls into the period, and moves its end again.
             boolean totals = attempt < ATTEMPTS && recordTotals(period, time, admin);
             if (isCounted()) {
-                long unused =
-                        db.engine().count(table, period.start, period.end); // Count early: a long count forces a retry.
+                // Count the writes early, because a count that takes too long forces the caller to retry.
+                long unused = db.engine().count(table, period.start, period.end);
             }
             try {
                 AnswerSelector selected = select(period);
-                // Sign the part's checkpoint last, so that it covers all roots and totals. A reader compares only this
-                // checkpoint with their own.
+                // Sign this part's checkpoint last, so that it covers all table roots and totals. A reader compares
+                // only this checkpoint with a checkpoint that the reader has kept.
                 Checkpoint head = checkpoints.run();
                 if (period.equals(period(head.treeSize(), period.end))) {
                     writeLines(period, recording, selected, totals, head);
@@ -190,8 +194,9 @@ public final class AnswerWriter {
     }
 
     /**
-     * Returns the time, in microseconds since the Unix epoch, that the part must prove this ledger to have reached.
-     * With shards it is at least the end of the period, because the file is dated by its oldest part.
+     * Returns the time that this ledger must be proved to have reached, in microseconds since the Unix epoch. With
+     * shards, it is at least the end of the period, because the file is only as recent as the ledger that ends
+     * earliest.
      */
     private long timeToReach(Recording recording) {
         long start = question.from() == null
@@ -202,8 +207,10 @@ public final class AnswerWriter {
     }
 
     /**
-     * Returns the block count at which an open-ended query ends. Reuses the end of recent totals, unless that is before
-     * {@code time} and new totals can be written.
+     * Returns the block count at which a query without an end bound ends, which is normally the end of the ledger. If
+     * only totals have been recorded since the table's recent {@code _totals} entry, the query ends where that entry
+     * does, so that the entry can be reused. It is not reused if it ends before {@code time} and new totals can be
+     * written.
      */
     private long openEnd(long time, boolean admin) throws IOException {
         if (question.to() != null || !isProvable()) {
@@ -219,8 +226,9 @@ public final class AnswerWriter {
     }
 
     /**
-     * Records totals at both bounds of a provable period, and returns whether the part can include them. For any other
-     * query, records totals only if that is needed to date the part, and returns false.
+     * Records the table's cumulative counts in {@code _totals} at both bounds of the period, if the query's result can
+     * be proved complete. Returns whether the file can include those totals. For any other query it returns false, and
+     * records totals only if a new block is needed to prove that the ledger has reached {@code time}.
      */
     private boolean recordTotals(Blocks period, long time, boolean admin) throws IOException {
         if (isProvable() && period.end > 1) {
@@ -245,8 +253,8 @@ public final class AnswerWriter {
     }
 
     /**
-     * Obtains a confirmed table root for the given block count. If there is none, the part omits its state proofs, and
-     * its completeness is only signed.
+     * Obtains a confirmed table root for the given block count. If there is no such root, the file omits this ledger's
+     * state proofs, and the result's completeness is only signed.
      */
     private void confirmRoot(long blocks) throws IOException {
         proved = proved && part.confirmRoot(blocks) != null;
@@ -297,7 +305,7 @@ public final class AnswerWriter {
 
     /**
      * Selects the records of the result, and creates their state proofs. No other record is disclosed for the sake of a
-     * proof: if the totals count writes that the result lacks, its completeness is only signed.
+     * proof. So if the table's totals count writes that the result lacks, the result's completeness is only signed.
      */
     private AnswerSelector select(Blocks period) throws IOException {
         AnswerSelector selected = new AnswerSelector(db, request, period.start, period.end, bytesMax);
@@ -360,8 +368,8 @@ public final class AnswerWriter {
     }
 
     /**
-     * Returns the last table root that was written before the block at {@code bound}, and the few roots that follow it
-     * within {@code head}.
+     * Returns the last table root that was written before the block at height {@code bound}, and the next few roots
+     * that the checkpoint {@code head} covers.
      */
     private List<RootEntry> rootsNear(long bound, Checkpoint head) throws IOException {
         byte[] key = table.toString().getBytes(UTF_8);
@@ -381,7 +389,8 @@ public final class AnswerWriter {
     }
 
     /**
-     * Adds advice on how to narrow the query to a failure for an oversized file. Returns any other failure unchanged.
+     * If the failure reports an oversized file, returns a new one with advice on how to narrow the query. Returns any
+     * other failure unchanged.
      */
     private StoreException withAdvice(StoreException failure, Blocks period) throws IOException {
         if (failure.code() != ErrorCode.TOO_LARGE) {

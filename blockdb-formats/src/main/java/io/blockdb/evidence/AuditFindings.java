@@ -25,7 +25,7 @@ public final class AuditFindings {
         return List.copyOf(differences);
     }
 
-    /** Returns the number of further differences that {@link #differences} omits. */
+    /** Returns the number of further differences that {@link #differences()} omits. */
     public long omitted() {
         return omitted;
     }

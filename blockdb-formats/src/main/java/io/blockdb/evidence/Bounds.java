@@ -21,8 +21,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checked bounds line of an evidence file's part. It gives the range of blocks that the part covers, the block
- * headers that tie this range to the query's points in time, and the shard layout. Immutable.
+ * The checked bounds line of one ledger's section (part) of an evidence file. It gives the range of blocks that the
+ * part covers, the block headers that tie this range to the query's points in time, and the shard layout. Immutable.
  */
 final class Bounds {
     /** The height of the period's first block. */
@@ -55,8 +55,8 @@ final class Bounds {
         require(
                 from == null ? start == 1 : isBound(from, start),
                 "the period begins with block " + start + ", which is not what the question says");
-        // In version 4, the writer chooses where an open-ended period ends, because its totals lie in later blocks. The
-        // verdict states the resulting date.
+        // In format version 4, the writer chooses where a period without an end bound ends, because the totals that
+        // prove the period lie in later blocks. The verdict states the resulting date.
         require(
                 (to == null && beginning.tellsOfBreaks()) || isBound(to, end),
                 "the period ends with block " + (end - 1) + ", which is not what the question says");
@@ -64,8 +64,8 @@ final class Bounds {
     }
 
     /**
-     * Returns the heights of the block headers that a part must include: the blocks on both sides of each bound, as far
-     * as the checkpoint covers them.
+     * Returns the heights of the block headers that the file must include: the blocks on both sides of each bound of
+     * the period, as far as the checkpoint covers them.
      */
     static List<Long> headerHeights(long start, long end, Checkpoint head) {
         return Stream.of(start - 1, start, end - 1, end)

@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks query results that consist of corrections. A <i>correction</i> is a write to a key that has an earlier entry,
- * as every update and delete is. The totals at both ends of a period give its number of corrections. A part that shows
- * that many therefore has all of them, and need not disclose the newly added records.
+ * as every update and delete is. The table's cumulative counts in {@code _totals} at both ends of a period give the
+ * period's number of corrections. A file that shows that many therefore has all of them, and need not disclose the
+ * newly added records.
  */
 final class Corrections {
     private Corrections() {}
@@ -40,8 +41,8 @@ final class Corrections {
     }
 
     /**
-     * Returns whether the writes that a log lists are exactly the part's writes in the period whose kind the query
-     * selects.
+     * Returns whether a log query's listed writes are correct: among the given writes in the period, exactly those
+     * whose kind of change the query selects.
      */
     static boolean listsExactly(
             EvidenceQuestion question, List<Evidence.Revision> revisions, long start, Set<Long> listed) {

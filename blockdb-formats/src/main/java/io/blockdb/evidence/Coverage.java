@@ -5,7 +5,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * What one part of an evidence file proves to be complete, and up to which block and time.
+ * What one ledger's section (part) of an evidence file proves to be complete, and up to which block and time.
  *
  * @param proves which writes the hashes prove to be complete
  * @param end the height after the last block for which completeness is proved; without such a proof, the end of the
@@ -40,8 +40,8 @@ public record Coverage(Proves proves, long end, long reach, long needed) {
         }
 
         /**
-         * Builds the coverage for the blocks before {@code end}. Block timestamps never decrease, so if the timestamp
-         * of block {@code end} is known, the reach extends to one microsecond before it.
+         * Builds the coverage for the blocks before height {@code end}. Block timestamps never decrease. So if the
+         * timestamp of block {@code end} is known, the coverage extends to one microsecond before that timestamp.
          */
         Coverage build(Proves proves, long end) {
             Map.Entry<Long, Long> last = times.lowerEntry(end);

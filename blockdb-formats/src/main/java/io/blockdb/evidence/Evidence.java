@@ -93,8 +93,8 @@ public record Evidence(EvidenceSelection selection, List<Part> parts, boolean un
         }
 
         /**
-         * Returns whether the checker itself applies the query's filter on the kind of change. Such a part from release
-         * 0.5.0 may also contain records outside the result.
+         * Returns whether the checker itself applies the query's filter on the kind of change. If so, and release 0.5.0
+         * wrote the file, it may also contain records outside the result.
          */
         boolean appliesKind() {
             return tellsOfBreaks() && question != null && question.filtersOnlyByKind();
@@ -163,8 +163,8 @@ public record Evidence(EvidenceSelection selection, List<Part> parts, boolean un
     }
 
     /**
-     * Returns the records that have entries in the file, but no row in its query result. Release 0.5.0 adds such
-     * records to its proofs of completeness.
+     * Returns the records that have entries in the file, but no row in the file's query result. Release 0.5.0 adds such
+     * records in order to prove completeness.
      */
     public List<RevealedRecord> revealedRecords() {
         NavigableSet<byte[]> resultKeys = keysOfAnswer();

@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Implements {@code verify --evidence}: reruns the query of an evidence file on a database, and compares the results.
  * It resolves the period's bounds itself, and trusts none of the file's signed statements: the count, the selection,
- * the names and the recording gaps. The caller must have verified the ledgers, and that they extend the file's
- * checkpoints, so every entry that the file does show is known to be genuine.
+ * the names and the recording gaps. The caller must have verified the ledgers, and checked that they extend the file's
+ * checkpoints. Every entry that the file does show is then known to be genuine.
  *
  * <p>Threading: not thread-safe. An instance is used once.
  */
@@ -86,8 +86,9 @@ public final class EvidenceAudit {
     }
 
     /**
-     * Checks that each part comes from the ledger of its shard, and otherwise records a difference and returns false. A
-     * file of version 1 or 2 has no shard layout, so a shard that lacks a record could pose as the one that has it.
+     * Checks that each section (part) of the file comes from the ledger of its shard. Otherwise it records a difference
+     * and returns false. A file of version 1 or 2 has no shard layout, so a shard that lacks a record could pose as the
+     * shard that holds the record.
      */
     private boolean partsAreOfTheirShards() throws IOException {
         Entry entry = Task.await(ledgers.get(0).read(ReadPoint.NOW))
@@ -232,7 +233,8 @@ public final class EvidenceAudit {
             return;
         }
         Recording shown = evidence.recording();
-        // The file of a captured table claims nothing beyond its watermark, unless it lists recording gaps.
+        // For a table captured by a connector, the file claims nothing beyond the watermark, unless it lists recording
+        // gaps.
         long claimed = shown == null || shown.reached() == 0 || !shown.breaks().isEmpty()
                 ? until
                 : Math.min(until, shown.reached());
@@ -260,8 +262,8 @@ public final class EvidenceAudit {
         boolean sameSource = shown.source() == actual.source();
         String both = "expected " + describe(actual) + "; found " + describe(shown);
         if (endsEarlier && sameSource && !beginsLater && ledgers.size() > 1) {
-            // With shards, the file's heights may split the transaction that advanced the watermark, so this is no
-            // proof of forgery.
+            // With shards, the file's snapshot may contain only some of the transaction that advanced the watermark. So
+            // the difference is no proof of forgery.
             findings.note(
                     "not compared: the last minutes of the source, because the shards show different moments: " + both);
         } else if (endsEarlier || beginsLater || (!sameSource && shown.source() != Recording.Source.DIRECT)) {
@@ -270,9 +272,9 @@ public final class EvidenceAudit {
     }
 
     /**
-     * Returns whether the file's recording gaps cover the interval from {@code from} to {@code until}. Their kind may
-     * differ from the database's, as when a lag later turns out to be a gap in the source's log. A gap in
-     * authentication, however, covers no other kind.
+     * Returns whether the file's recording gaps cover the interval from {@code from} to {@code until}. A gap in the
+     * file may have another kind than the database's gap {@code span}, as when a lag later turns out to be a gap in the
+     * source's log. A period without authentication, however, covers no other kind of gap.
      */
     private static boolean covers(Recording shown, Recording.Span span, long from, long until) {
         long reached = from;

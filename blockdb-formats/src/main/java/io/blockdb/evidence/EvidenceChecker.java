@@ -24,7 +24,10 @@ import java.util.Objects;
 public final class EvidenceChecker {
     private EvidenceChecker() {}
 
-    /** Wraps a policy for retired keys, and records whether any consistency proof to a key's retirement was missing. */
+    /**
+     * Wraps a policy for retired keys, and records whether a consistency proof was missing between a checkpoint and the
+     * tree at which its key was retired.
+     */
     private static final class KeyLinks implements RetiredKeyPolicy {
         private final RetiredKeyPolicy proofs;
         private boolean missing;
@@ -42,8 +45,8 @@ public final class EvidenceChecker {
 
         @Override
         public void unproved(Checkpoint checkpoint, String reason) {
-            // Accept the checkpoint. The verdict reports a missing consistency proof, no proved claim depends on an
-            // extension line, and the signed claims name the retired key.
+            // Accept the checkpoint, because the verdict accounts for the doubt. It reports a missing consistency
+            // proof. A checkpoint's extension line supports only signed claims, and those name the retired key.
         }
     }
 
@@ -77,8 +80,8 @@ public final class EvidenceChecker {
             throws MalformedException, ProofException {
         KeyLinks links = new KeyLinks(proofs);
         Keyring keyring = keys.forThePast(links);
-        // Allow only printable ASCII without '<'. Otherwise the key's holder could seal markup that escapes from the
-        // HTML data block.
+        // Allow only printable ASCII without '<'. Otherwise whoever holds the signing key could sign markup that
+        // escapes from the HTML data block.
         require(
                 data.chars().allMatch(c -> c == '\n' || (c >= ' ' && c <= '~' && c != '<')),
                 "the data has a character that it must not have");
@@ -142,8 +145,8 @@ public final class EvidenceChecker {
     }
 
     /**
-     * Rethrows a parse error caused by a newer format. Converts any other into a {@link ProofException}, because a line
-     * that cannot be parsed was changed after it was sealed.
+     * Rethrows a parse error that is caused by a newer format. Converts any other parse error into a
+     * {@link ProofException}, because a line that cannot be parsed must have been changed after it was signed.
      */
     private static ProofException tooNewOrInvalid(MalformedException problem) throws MalformedException {
         if (problem.isTooNew()) {

@@ -125,8 +125,8 @@ final class EvidencePartChecker {
         }
         try {
             if (version == EvidenceWriter.VERSION && question != null && question.filtersOnlyByKind()) {
-                // Reject an unknown kind of change, and also an empty one, although the command line tolerates that in
-                // a query.
+                // Reject an unknown kind of change. Also reject an empty kind, although the command line tolerates one
+                // in a query.
                 Stream.of(question.text("kind").split(",", -1)).forEach(RecordChange.Kind::parse);
             }
             EvidenceSelection selection = new EvidenceSelection(TableName.of(table), oneKey, key);
@@ -300,7 +300,7 @@ final class EvidencePartChecker {
         while (question != null) {
             ProvedState page = statePage(question);
             if (totals == null || page.root().entries() < totals.entries()) {
-                // Blocks after the root are not proved, since only the signers' confirmation covers them.
+                // Blocks after the table's root are not proved, since only the signers' confirmation covers them.
                 proved = Math.min(proved, page.root().blocks());
             }
             for (ProvedRevision found : page.revisions()) {
@@ -321,8 +321,8 @@ final class EvidencePartChecker {
     }
 
     /**
-     * Reads and checks the next page of a state proof, and the consistency proof that links its checkpoint to the
-     * part's.
+     * Reads and checks the next page of a state proof, and the consistency proof between that page's checkpoint and the
+     * checkpoint of this part of the file.
      */
     ProvedState statePage(StateQuestion question) throws MalformedException, ProofException {
         require(isNext("state"), "the last pages of the proof of state are missing");

@@ -174,8 +174,8 @@ public record EvidenceQuestion(
     }
 
     /**
-     * Throws unless this release can apply every parameter of the query. A writer must never seal a filter that it has
-     * not applied, even if a newer member requests it.
+     * Throws unless this release can apply every parameter of the query. A member must never sign a file that names a
+     * filter which the member has not applied, even if a newer member requests that filter.
      */
     void requireAnswerable() {
         for (String name : parameters().keySet()) {
@@ -228,8 +228,8 @@ public record EvidenceQuestion(
     }
 
     /**
-     * Returns the time of a point in time that is given only as a time, in microseconds since the Unix epoch. Returns
-     * null if it has heights, or is null.
+     * Returns the microseconds since the Unix epoch of a point in time that is given only as a time. Returns null if
+     * {@code moment} includes block heights, or is null.
      */
     static @Nullable Long timeAlone(@Nullable String moment) {
         ReadPoint point = point(moment);
@@ -237,8 +237,9 @@ public record EvidenceQuestion(
     }
 
     /**
-     * Returns the latest time that the query names, which each ledger must be shown to have reached: that of
-     * {@link #to}, or of {@link #from} if the query is open-ended. Null unless that bound is given only as a time.
+     * Returns the latest time that the query names, in microseconds since the Unix epoch. Each ledger must be shown to
+     * have reached that time. It is taken from {@link #to}, or from {@link #from} if the query has no end. Returns null
+     * unless that bound is given only as a time.
      */
     @Nullable
     Long lastTime() {
@@ -254,8 +255,9 @@ public record EvidenceQuestion(
     }
 
     /**
-     * Returns whether proving the period's writes complete also proves the result complete. That needs a query without
-     * filters, or one filtered only by kinds that include a write, since erasures and expiries are not proved.
+     * Returns whether proving the period's writes complete also proves the result complete. That holds for a query
+     * without filters. It also holds if the only filter selects kinds of change, at least one of which is a write.
+     * Erasures and expiries are not proved.
      */
     boolean isAnsweredByWrites() {
         return filters.isEmpty()
@@ -289,8 +291,8 @@ public record EvidenceQuestion(
     }
 
     /**
-     * Returns the block counts at which each record needs a state proof: the period's start, unless only block 0
-     * precedes it, and also its end for a search or a filtered query.
+     * Returns the block counts of the snapshots in which each record needs a state proof. One is the period's start,
+     * unless only block 0 precedes the period. A search or a filtered query also needs the period's end.
      */
     List<Long> provedAt(long start, long end) {
         List<Long> blocks = new ArrayList<>(start > 1 ? List.of(start) : List.of());

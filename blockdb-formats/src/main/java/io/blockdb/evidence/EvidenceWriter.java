@@ -66,8 +66,8 @@ public final class EvidenceWriter {
     public static final int VERSION = 4;
 
     /**
-     * Format version 2, which allows erasure receipts that withhold the reason. Older checkers reject it, so a part
-     * uses it instead of version 1 only if necessary.
+     * Format version 2, which allows erasure receipts that withhold the reason. Older checkers reject this version, so
+     * it is used instead of version 1 only if a reason has to be withheld.
      */
     private static final int VERSION_WITHOUT_REASONS = 2;
 
@@ -93,8 +93,8 @@ public final class EvidenceWriter {
     private final Set<String> authors = new TreeSet<>();
 
     /**
-     * Maps this member's root confirmations to their cosigned versions. Many state proofs share a confirmation, so the
-     * other members sign each only once.
+     * Maps each checkpoint in which this member confirms a table root to the same checkpoint with the other members'
+     * signatures. Many state proofs share such a checkpoint, so the other members sign each only once.
      */
     private final Map<Checkpoint, Checkpoint> confirmations = new HashMap<>();
 
@@ -135,7 +135,7 @@ public final class EvidenceWriter {
      *
      * @param head the part's checkpoint; the part shows the state after its blocks
      * @param anchors the checkpoints that the anchors had accepted before {@code head} was signed
-     * @param page the {@link EvidencePage#hash} of the page that will contain the part
+     * @param page the {@link EvidencePage#hash()} of the page that will contain the part
      * @param made when the creation of the file began, in microseconds since the Unix epoch. It also distinguishes this
      *     file's parts from those of other files
      * @param complete whether to add the proof of completeness if the table has state proofs. That proof discloses keys
@@ -181,16 +181,16 @@ public final class EvidenceWriter {
         SortedMap<Long, byte[]> selected = keysBySequence(state);
         long end = state.height() + 1;
         StateRoot root = complete && state.isProved(selection.table()) ? confirmRoot(end) : null;
-        // The table has no entries after its root. If the part ends at the root, the headers in its bounds date the
-        // last proved block.
+        // The table has no entries after its root. If this part ends at the root, the block headers in its bounds line
+        // give the time of the last proved block.
         long known = root == null ? end : Math.min(end, root.blocks());
-        // The file is dated by its oldest part, so with several parts even an idle shard must prove that it has reached
-        // the present.
+        // The file is only as recent as the ledger that ends earliest. So with several ledgers, even an idle shard must
+        // prove that it has reached the present.
         long time = !selection.oneKey() && db.shard().layout() != null ? made : Math.min(made, recording.loaded());
         boolean totals = !reaches(known, time) && db.engine().totals().record(selection.table(), end, end, admin);
         if (!totals && known < end) {
-            // The ledger has grown since the table's root. Record later totals, or the file would look like one from an
-            // old copy.
+            // The ledger has grown since the table's root. Record totals for the later blocks, or the file would look
+            // as if it came from an old copy of the database.
             end = db.engine().totals().recordIdle(selection.table(), known, end, admin);
             totals = end > known;
         }
@@ -237,8 +237,9 @@ public final class EvidenceWriter {
     }
 
     /**
-     * Ensures that the table has a written and confirmed root for the given block count, and returns it. Any state
-     * proof has that effect, so this requests a small prefix proof, which every shard can serve.
+     * Ensures that the table has a written and confirmed root for the given block count, and returns that root.
+     * Requesting any state proof has that effect, so this method requests a small prefix proof, which every shard can
+     * serve.
      *
      * @return null if the root is missing and the ledger is not writable, as in a snapshot backup
      */
@@ -275,8 +276,8 @@ public final class EvidenceWriter {
     }
 
     /**
-     * Adds a line with the receipts of two roots or two totals, given by their sequences, which {@link ReceiptPair}
-     * reads. A negative sequence is written as null.
+     * Adds a line with the receipts of two table roots or two {@code _totals} entries, given by their sequences.
+     * {@link ReceiptPair} reads that line. A negative sequence is written as null.
      */
     void receipts(String field, long older, long newer, Checkpoint head) throws IOException {
         line(json -> {
@@ -404,8 +405,8 @@ public final class EvidenceWriter {
     }
 
     /**
-     * Creates and queues all pages of a state proof, without values. {@link #end} appends them, each with the
-     * consistency proof that links it to the part's checkpoint.
+     * Creates and queues all pages of a state proof, without values. {@link #end} appends the pages, each with a
+     * consistency proof between the page's checkpoint and the checkpoint of this part of the file.
      */
     void proveState(StateQuestion first) throws IOException {
         for (StateQuestion question = first; question != null; ) {

@@ -13,8 +13,8 @@ public final class KeyText {
     private KeyText() {}
 
     /**
-     * Returns one line for each key. If there are several members and one has several keys for a ledger, the keys are
-     * grouped by signer, with an empty line between groups.
+     * Returns one line for each key. If there are several members, and any member has several keys for one ledger, the
+     * keys are grouped by member and ledger, with an empty line between groups.
      */
     public static List<String> lines(List<LedgerKey> keys) {
         Map<String, List<LedgerKey>> signers = new LinkedHashMap<>();

@@ -40,9 +40,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares one part of an evidence file with its ledger, for {@link EvidenceAudit}. It uses the same queries as any
- * client, and does not use the file writer's {@link AnswerSelector}. Its memory use grows with the file, not with the
- * size of the true result.
+ * Compares one ledger's section (part) of an evidence file with that ledger, for {@link EvidenceAudit}. It uses the
+ * same queries as any client, and does not use the file writer's {@link AnswerSelector}. Its memory use grows with the
+ * file, not with the size of the true result.
  *
  * <p>Threading: not thread-safe. An instance is used once.
  */
@@ -62,7 +62,7 @@ final class PartAudit {
 
     /**
      * The height of the period's first block, resolved from the ledger rather than taken from the file. {@link #end} is
-     * the height after its last block.
+     * the height after the period's last block.
      */
     private final long start;
 
@@ -201,9 +201,11 @@ final class PartAudit {
     }
 
     /**
-     * Checks that the part has all entries of its records in the period, and that its signed count is correct.
+     * Checks that the file has all of the period's entries for the records that it shows, and that its signed count of
+     * writes is correct.
      *
-     * @return the current names of the period's authors by id, limited to the authors that the part names
+     * @return the current names of the period's authors by id, limited to the authors that the file names for this
+     *     ledger
      */
     Map<String, String> compareEntries() throws IOException {
         Answer.Period period = part.period();

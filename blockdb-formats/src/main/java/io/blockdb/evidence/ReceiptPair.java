@@ -15,10 +15,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and checks the line of an evidence file with the receipts of two table roots or two totals, which enclose the
- * period. Each states its shard and the number of shards, so that one shard cannot pose as the whole database.
+ * Reads and checks the line of an evidence file that has two receipts, one for each end of the period. They prove
+ * either two table roots or two {@link Totals}. Each root or totals value states its shard and the number of shards, so
+ * that one shard cannot pose as the whole database.
  *
- * <p>Threading: confined to the thread of the part's {@link EvidencePartChecker}.
+ * <p>Threading: confined to the thread of the {@link EvidencePartChecker}.
  */
 final class ReceiptPair {
     /** The receipt for the start of the period. Null stands for the empty table after block 0. */

@@ -17,7 +17,10 @@ import java.util.stream.Stream;
  * @param whole whether {@code key} is a complete key
  */
 public record RevealedKey(byte[] key, boolean whole) {
-    /** Decodes the escaped key, or key prefix, at the start of a position or separator from a state proof. */
+    /**
+     * Decodes the escaped key, or key prefix, at the start of a leaf's sort key or an interior node's separator in a
+     * state proof.
+     */
     static RevealedKey in(byte[] text) {
         ByteArrayOutputStream key = new ByteArrayOutputStream();
         int end = Math.min(text.length, StateTree.ESCAPED_MAX);

@@ -48,8 +48,8 @@ public record SelfContainedPage(String html, String policy) {
             Pattern.compile("(?m)^export ((?:async )?(?:function|class|const) (\\w+))");
 
     /**
-     * Builds a page from class path resources, given by their absolute paths. The styles, and the module bundled with
-     * its imports, replace the template's HTML comment "head".
+     * Builds a page from class path resources, given by their absolute paths. The template's HTML comment "head" is
+     * replaced by the styles, and by the JavaScript module bundled with its imports.
      */
     public static SelfContainedPage of(String template, List<String> styles, String module) {
         String style = styles.stream().map(SelfContainedPage::text).collect(Collectors.joining("\n"));
@@ -111,8 +111,8 @@ public record SelfContainedPage(String html, String policy) {
     }
 
     /**
-     * Reads a resource, and normalises its line ends to LF. A Windows checkout may have CRLF, which a browser converts
-     * before it computes the policy's hashes.
+     * Reads a resource, and normalises its line ends to LF. A Windows checkout may have CRLF. A browser converts that
+     * to LF before it hashes the script and style, so the hashes in the Content-Security-Policy would not match.
      */
     private static String text(String path) {
         try (InputStream in = SelfContainedPage.class.getResourceAsStream(path)) {

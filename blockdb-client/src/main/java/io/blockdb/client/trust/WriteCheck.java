@@ -59,8 +59,8 @@ public final class WriteCheck {
     private static final TableName TABLES = TableName.of("_tables");
 
     /**
-     * The maximum number of key ids in a request. More would make the request line too long for some proxies, so the
-     * write is then sent without any.
+     * The maximum number of key ids in a request. More would make the request line too long for some proxies, so a
+     * client with more trusted keys sends no key ids at all.
      */
     private static final int KEY_IDS_MAX = 400;
 
@@ -111,7 +111,7 @@ public final class WriteCheck {
     /**
      * Checks that the id which the server assigned to a new transaction ends with the client's nonce.
      *
-     * @throws UnprovedException if it does not, so that the id might be that of an earlier transaction
+     * @throws UnprovedException if the nonce is missing, so that the id might be that of an earlier transaction
      */
     public static void requireFresh(String transaction, String nonce) {
         if (!transaction.endsWith(nonce)) {
@@ -133,8 +133,8 @@ public final class WriteCheck {
     }
 
     /**
-     * Adds the ids of the trusted keys and the threshold to a write request, or to the request that begins a
-     * transaction. The server rejects the request if it could not sign a proof that those keys verify.
+     * Adds the ids of the trusted keys and the signature threshold to a write request, or to the request that begins a
+     * transaction. The server rejects the request if it would be unable to sign a proof that those keys verify.
      */
     public <T> ApiCall<T> withKeys(ApiCall<T> call) {
         Keyring keys = trusted.keys();
@@ -146,8 +146,8 @@ public final class WriteCheck {
     }
 
     /**
-     * Wraps the call that sends the recorded writes, so that it requests their proof and keeps it from the response for
-     * {@link #batch}.
+     * Wraps the call that sends the recorded writes. The wrapped call also requests their proof, and saves the proof
+     * from the response for {@link #batch}.
      */
     public <T> ApiCall<T> withEvidence(ApiCall<T> write) {
         LedgerId home = trusted.ledgerOf(sent.get(0).table(), sent.get(0).key());
@@ -279,8 +279,9 @@ public final class WriteCheck {
     }
 
     /**
-     * Handles a proof that does not show where the write begins, and so could hide injected entries. For a transaction,
-     * the bundle must confirm the start. A batch has no bundle, so the verdict gets a caveat.
+     * Handles a proof that does not show where the write's batch begins, and so could hide entries that the server has
+     * injected. For a transaction, the transaction's bundle must confirm the start. A batch has no bundle, so the
+     * verdict gets a caveat.
      */
     private void checkStart(Bundle.Part shown, SentWrites question) {
         if (!question.transaction()) {
@@ -358,7 +359,7 @@ public final class WriteCheck {
 
     /**
      * Checks a transaction that added no entries. That is legitimate only if each key already had the sent value, or
-     * was absent before the transaction put and deleted it.
+     * was an absent key that the transaction put and then deleted.
      */
     private void checkWithoutEntries() {
         Map<Key, SentWrites.Write> last = new LinkedHashMap<>();
@@ -404,8 +405,8 @@ public final class WriteCheck {
     }
 
     /**
-     * Returns whether a table is the default table or has a verified entry in {@code _tables}. Caches whether it is
-     * write-once, which never changes.
+     * Returns whether a table is the default table or has a verified entry in {@code _tables}. Also caches whether the
+     * table is write-once, which never changes.
      */
     private boolean isDeclared(TableName table) {
         if (writeOnce.containsKey(table)) {

@@ -42,8 +42,8 @@ final class Preloader implements Runnable {
         if (namesServer()) {
             var unusedProvider = SelectorProvider.provider(); // Finding the provider searches all jars.
         } else if (ModuleLayer.boot().findModule("jdk.management").isPresent()) {
-            var unusedBean =
-                    ManagementFactory.getOperatingSystemMXBean(); // The engine reads the memory size from this bean.
+            // The engine reads the memory size from this bean.
+            var unusedBean = ManagementFactory.getOperatingSystemMXBean();
         }
         var unusedForWrites = new SecureRandom();
     }

@@ -154,8 +154,8 @@ public final class HttpServer implements AutoCloseable {
         http.setUriCompliance(UriCompliance.UNSAFE);
         http.setRequestHeaderSize(settings.get(LimitSettings.HEADER_SIZE));
         http.setSendServerVersion(false);
-        http.setHeaderCacheSize(
-                0); // Jetty's default of 1024 takes 100 KB per connection, so idle connections can fill the heap.
+        // Jetty's default of 1024 takes 100 KB per connection, so idle connections can fill the heap.
+        http.setHeaderCacheSize(0);
         http.setOutputBufferSize(HttpResponseSender.AT_ONCE);
         http.setOutputAggregationSize(HttpResponseSender.AT_ONCE);
         http.setIdleTimeout(settings.get(LimitSettings.IDLE_TIMEOUT).toMillis());

@@ -514,9 +514,8 @@ final class Checkpointer {
     /** Converts the anchor files from the two-slot format to plain notes, which people and older releases can read. */
     void leaveAnchorPlain() throws IOException {
         if (!anchor.leavePlain()) {
-            SignedCheckpoint unused =
-                    newest(); // A crash has left slots. Loading the anchor verifies it, and rewrites it as a plain
-            // note.
+            // A crash has left slots. Loading the anchor verifies it, and rewrites it as a plain note.
+            SignedCheckpoint unused = newest();
         }
     }
 

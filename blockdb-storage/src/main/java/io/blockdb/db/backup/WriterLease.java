@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  *       and the host then forbids every takeover until an operator intervenes.
  * </ol>
  *
- * <p>The members of a cluster share a name, and pass the lease on without waiting ({@link BackupHost#inherits}).
+ * <p>The members of a cluster share a name. A new leader takes the lease without waiting if a running member knows the
+ * previous holder's token ({@link BackupHost#inherits}).
  * {@code BackupLeaseTest} has an example of each rule, and {@code BackupSimulationTest} checks them under faults.
  *
  * <p>Thread-safe.

@@ -14,8 +14,9 @@
  * <h2>Protocol, and what a crash leaves</h2>
  * <ol>
  *   <li><b>Acquire the lease</b> ({@code WriterLease}), which keeps clones and restored copies out. After a crash, the
- *       next process inherits it within a cluster, or waits for its expiry. Consistency does not depend on the lease:
- *       every object is created by a conditional write, so only one writer wins each step or point number.
+ *       next process inherits it if a surviving member knows its token, and otherwise waits for its expiry. Consistency
+ *       does not depend on the lease: every object is created by a conditional write, so only one writer wins each step
+ *       or point number. That write is atomic, so a crash leaves the whole object or none.
  *   <li><b>Upload steps</b> ({@code BucketWriter}), each before its values. An ordinary restore ignores the steps after
  *       the newest point. After a crash, the next writer compares those steps with its ledgers, adopts them, and
  *       uploads any missing values.

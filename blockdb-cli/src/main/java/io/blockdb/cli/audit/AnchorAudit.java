@@ -32,11 +32,12 @@ import org.jspecify.annotations.Nullable;
  * Audits one ledger against checkpoints that anchors or the auditor have kept. The caller adds all evidence, then calls
  * {@link #judge} and {@link #result}.
  *
- * <p>Any checkpoint that the ledger does not extend shows tampering, whoever signed it, because a key may have been
- * rotated since the auditor obtained the public keys. Only a checkpoint with the trusted signatures counts as proof
- * that the history is unchanged.
+ * <p>A checkpoint that the ledger does not extend shows tampering, even if an unknown key signed it: the database may
+ * have rotated its key since the auditor obtained the public keys. But only a checkpoint with the trusted signatures
+ * counts as proof that the history is unchanged.
  *
- * <p>An I/O failure never aborts an audit. It is reported as "not audited", and the remaining evidence is still read.
+ * <p>An I/O failure never aborts an audit. The failure is reported as "not audited", and the remaining evidence is
+ * still read.
  *
  * <p>Threading: not thread-safe.
  */
@@ -76,8 +77,8 @@ final class AnchorAudit {
     private @Nullable String stampMemoryProblem;
 
     /**
-     * The ledger's block count when the audit began. Only these blocks must be anchored, because later ones may have
-     * been anchored after the evidence was read.
+     * The ledger's block count when the audit began. Only these blocks must be anchored, because the anchors of later
+     * blocks may have been created after the audit read the evidence.
      */
     private long blocksAtStart;
 
@@ -103,8 +104,8 @@ final class AnchorAudit {
 
     AnchorAudit(AuditedLedger ledger, CheckpointVerifier trusted, AuditRules rules, Instant now, ErrorOutput messages) {
         this.ledger = ledger;
-        // Accept retired keys without a consistency proof. The audit checks that the ledger extends both the checkpoint
-        // and the tree at which the key ends, which proves the same.
+        // Accept a retired key's signature without the usual consistency proof. The audit checks that the ledger
+        // extends both the checkpoint and the key's last valid block, which proves the same.
         this.trusted = trusted.forThePast((checkpoint, end) -> true);
         this.rules = rules;
         this.now = now;
@@ -148,7 +149,7 @@ final class AnchorAudit {
     // ---- Adding evidence
 
     /**
-     * Returns the findings for a kind of evidence, and creates them on the first call. Once they exist, the audit fails
+     * Returns the findings for a kind of evidence, and creates them on the first call. After that call, the audit fails
      * unless that kind of evidence proves something.
      */
     AuditSource source(Kind kind) {
@@ -182,7 +183,8 @@ final class AnchorAudit {
             return;
         }
         AuditSource source = earlier.source();
-        // The object lock of a checkpoint in a bucket can expire, so every audit reads it again.
+        // Count the remembered checkpoint as protecting its blocks, unless it is in a bucket. There its object lock can
+        // expire, so every audit must read the lock again.
         if (source.kind != Kind.BUCKET) {
             source.binding = source.last;
         }
@@ -214,8 +216,9 @@ final class AnchorAudit {
     }
 
     /**
-     * Records why the time stamps cannot be compared with those of earlier audits. The operator stores the stamps, and
-     * can obtain new ones for a rewritten history, which only the auditor's saved results would reveal.
+     * Records why the time stamps cannot be compared with those of earlier audits. That comparison matters because the
+     * operator stores the stamps, and can obtain new stamps for a rewritten history. Only the auditor's saved results
+     * would reveal such a replacement.
      */
     void lacksMemory(String why) {
         stampMemoryProblem = why;
@@ -252,8 +255,8 @@ final class AnchorAudit {
         }
         if (untrusted != null && rejectionReason(trusted.ofAnySigner(), found.checkpoint()) != null) {
             if (rejectionReason(trusted.withoutEnds().ofAnySigner(), found.checkpoint()) == null) {
-                // The key list has the signing key, but retires it before this checkpoint. So omit the advice to use a
-                // key list.
+                // The user's key list contains the signing key, but retires that key before this checkpoint. So omit
+                // the advice to use a key list.
                 warn(where + " does not count: " + untrusted);
             } else {
                 warnOfSignatures(where, untrusted);
@@ -321,7 +324,8 @@ final class AnchorAudit {
         if (size > blocks) {
             Checkpoint before = ledger.refresh();
             blocks = ledger.blocks();
-            // All earlier consistency proofs lead to the server's previous checkpoint, so the new one must extend it.
+            // All consistency proofs so far lead to the server's previous checkpoint, so the server's new checkpoint
+            // must extend the previous one.
             if (before != null && !ledger.continues(before)) {
                 recordConflict("the checkpoint that the server has shown first", before, "the ledger has others");
             }
@@ -341,8 +345,9 @@ final class AnchorAudit {
     }
 
     /**
-     * Records a checkpoint that conflicts with the ledger. Only one conflict is reported: a checkpoint with trusted
-     * signatures takes precedence over one that anyone could have forged, and then the smallest wins.
+     * Records a checkpoint that conflicts with the ledger. Only one conflict is reported. A checkpoint with trusted
+     * signatures takes precedence, because anyone could have forged the others. Among equally trusted checkpoints, the
+     * smallest is kept.
      */
     private void recordConflict(String where, Checkpoint checkpoint, String found) {
         boolean signed = isTrusted(checkpoint);
@@ -373,7 +378,9 @@ final class AnchorAudit {
 
     // ---- Block timestamps
 
-    /** Runs a check of block timestamps, unless a conflict has been found or an earlier attempt to read them failed. */
+    /**
+     * Runs a check of block timestamps, unless a conflict has been found or an earlier read of block timestamps failed.
+     */
     private void withTimes(Step step) {
         try {
             if (timesReadable && conflict == null) {
@@ -405,8 +412,8 @@ final class AnchorAudit {
         }
         DatedCheckpoint previous = source.dated;
         long from = previous == null ? 0 : previous.size();
-        // Witnesses cannot show late anchoring: only their newest checkpoint is known, not the first that covered a
-        // block.
+        // Skip witnesses, which cannot show late anchoring. Only their newest checkpoint is known, not the first
+        // checkpoint that covered a block.
         if (size <= from || source.kind == Kind.WITNESSES) {
             return;
         }
@@ -509,8 +516,8 @@ final class AnchorAudit {
     }
 
     /**
-     * Checks that the ledger extends each tree at which the key list retires a key, and that the key list accepts the
-     * ledger's newest checkpoint.
+     * Checks that the ledger extends the Merkle root at each retired key's last valid block, and that the key list
+     * accepts the ledger's newest checkpoint.
      */
     private void checkKeyEnds() throws IOException {
         for (KeyEnd end : trusted.ends()) {
@@ -525,8 +532,8 @@ final class AnchorAudit {
                 return;
             }
         }
-        // Matching roots are not enough: an attacker's copy may also contain the root at which a compromised key ends.
-        // So check who signed the newest checkpoint.
+        // Matching roots are not enough, because an attacker's copy may share the history up to a compromised key's
+        // last valid block. So also check who signed the newest checkpoint.
         Checkpoint newest = trusted.ends().isEmpty() ? null : ledger.signed();
         String tooLate = newest == null ? null : rejectionReason(trusted.ofAnySigner(), newest);
         if (newest != null
@@ -583,8 +590,8 @@ final class AnchorAudit {
         }
         String open = "Nothing after block " + binding.height() + " is proved by the " + source.kind;
         Instant due = now.minus(rules.maxAge());
-        // The operator controls both block timestamps and when checkpoints are sent. So the last anchor and the first
-        // unanchored block must both be recent.
+        // The operator can falsify block timestamps, and can delay sending checkpoints. So require both the last anchor
+        // and the first unanchored block to be recent.
         if (anchored.isBefore(due)) {
             report(Verdict.UNPROVED, open + ", and that checkpoint is older than --max-age");
             return;
@@ -626,7 +633,8 @@ final class AnchorAudit {
     private void reportTimeGap(TimeGap gap, boolean fails, Verdict verdict, String relation) {
         String text = "Block " + gap.height() + " is dated " + seconds(gap.dated()) + ", " + relation;
         if (fails && rules.isAhead(gap.dated(), now)) {
-            // The timestamp is still in the future, and new blocks inherit it, so --since cannot excuse it yet.
+            // The block's timestamp is still in the future, and later blocks cannot be dated earlier. So --since cannot
+            // excuse the problem yet.
             report(verdict, text);
         } else if (fails) {
             report(

@@ -402,8 +402,9 @@ public final class AuditCommand extends SentenceCommand {
         }
 
         /**
-         * Verifies all files of a shard, and recomputes the anchored root from the blocks. The comparisons so far used
-         * the Merkle tree file, which like the index is only derived data.
+         * Verifies all files of a shard, and recomputes the anchored Merkle root from the blocks. The audit's earlier
+         * comparisons took their roots from the Merkle tree file, which is only derived from the blocks and may not
+         * match them.
          */
         private void verify(ShardDirectories shards, int shard, AnchorAudit audit) {
             Checkpoint anchored = audit.largest();

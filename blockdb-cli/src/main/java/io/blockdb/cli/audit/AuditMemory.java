@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param directory the directory of the files
  * @param address distinguishes evidence of the same kind: the bucket's URL, or empty for time stamps
- * @param terms the audit settings on which the results depend. If they change, only the saved checkpoint is used
+ * @param terms the audit settings on which the results depend. If the settings have changed, the next audit only checks
+ *     that the ledger extends the saved checkpoint, and reads all evidence again
  */
 record AuditMemory(Path directory, AuditSource.Kind kind, String address, String terms) {
     /**
@@ -71,8 +72,8 @@ record AuditMemory(Path directory, AuditSource.Kind kind, String address, String
 
     /**
      * Returns whether the ledger extends the saved checkpoint, and records a conflict in the audit if not. A restore
-     * that the ledger records is no excuse, because a forger can record one too: only the auditor may discard the saved
-     * file.
+     * that the ledger records does not excuse a conflict, because a forger can record a restore too. Only the auditor
+     * may accept the loss, by discarding the saved file.
      */
     boolean compare(AnchorAudit audit, Findings earlier) {
         Path file = file(audit.id());
@@ -100,8 +101,8 @@ record AuditMemory(Path directory, AuditSource.Kind kind, String address, String
     }
 
     /**
-     * Saves the findings for a ledger. Does nothing unless the largest checkpoint protects its blocks (see
-     * {@link AuditSource#binding}), because the next audit resumes from that checkpoint.
+     * Saves the findings for a ledger. The next audit resumes from the largest checkpoint, so this method does nothing
+     * unless that checkpoint protects its blocks against rewriting (see {@link AuditSource#binding}).
      */
     void write(LedgerId ledger, AuditSource source, Instant now) throws IOException {
         if (source.first == null

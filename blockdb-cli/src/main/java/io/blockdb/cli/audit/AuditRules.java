@@ -26,16 +26,19 @@ record AuditRules(
     }
 
     /**
-     * Returns whether a block that is dated later than its anchor's time fails the audit. By default it always does,
-     * because a clock that was ahead may have ended a retention period early, and erasure is permanent.
+     * Returns whether a post-dated block fails the audit, given the time at which it was anchored. A block is
+     * post-dated if its timestamp is later than that time.
+     *
+     * <p>Without {@code since}, every such block fails. It shows that the database's clock was ahead, so a retention
+     * period may have ended early, and values may have been erased for good.
      */
     boolean failsIfAhead(Instant anchored) {
         return since == null || !anchored.isBefore(since);
     }
 
     /**
-     * Returns whether a late anchor with the given time fails the audit. By default only one within the last
-     * {@code maxAge} does, so that an outage does not fail all later audits.
+     * Returns whether a late anchor with the given time fails the audit. Without {@code since}, it fails only if its
+     * time is within the last {@code maxAge}, so that one outage does not fail all later audits.
      */
     boolean failsIfLate(Instant anchored, Instant now) {
         return !anchored.isBefore(since == null ? now.minus(maxAge) : since);

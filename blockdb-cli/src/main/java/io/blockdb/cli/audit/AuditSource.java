@@ -105,8 +105,8 @@ final class AuditSource {
     Instant lockedUntil;
 
     /**
-     * The largest checkpoint whose anchor time was compared with block timestamps, or null. One trusted signer suffices
-     * for that, whatever the threshold.
+     * The largest checkpoint whose anchor time was compared with block timestamps, or null. A checkpoint needs only one
+     * trusted signer for that comparison, whatever the threshold.
      */
     @Nullable
     DatedCheckpoint dated;
@@ -164,9 +164,10 @@ final class AuditSource {
     }
 
     /**
-     * Records a checkpoint that protects its blocks, if it improves on {@link #binding}.
+     * Records a checkpoint that protects its blocks against rewriting. It replaces {@link #binding} if it is larger, or
+     * has the same size and was anchored earlier.
      *
-     * @param until when the checkpoint's object lock expires; null if it needs no lock
+     * @param until when the checkpoint's object lock expires; null if the checkpoint needs no lock
      */
     void bind(DatedCheckpoint found, @Nullable Instant until) {
         if (found.replacesLargest(binding)) {

@@ -129,7 +129,7 @@ interface AuditedLedger {
 
         /**
          * Returns the block count, or throws if the ledger is corrupt. A corrupt ledger opens with only the blocks
-         * before the corruption, and must not be mistaken for a shorter one.
+         * before the corruption, and must not be mistaken for an intact but shorter ledger.
          */
         @Override
         public long blocks() throws IOException {

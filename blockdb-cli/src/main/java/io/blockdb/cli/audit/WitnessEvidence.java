@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Collects the checkpoints that witnesses have cosigned. The database stores the cosignatures, but its operator can
- * delete them, and backups lack them, so witnesses can also be queried directly.
+ * delete them, and backups lack them. So this class can also query the witnesses directly.
  *
  * @param policy specifies which witnesses must have signed
  * @param addresses the URLs of the witnesses to query
@@ -68,8 +68,8 @@ record WitnessEvidence(WitnessPolicy policy, List<URI> addresses) {
                 rejection = e.reason();
             }
         }
-        // Warn only if no checkpoint met the policy: the fastest witness often has a checkpoint that lacks a quorum so
-        // far.
+        // Warn only if no checkpoint met the policy. It is normal that the fastest witness has a checkpoint that the
+        // other witnesses have not cosigned yet.
         if (source.last == null && !rejection.isEmpty()) {
             audit.warn("the cosigned checkpoints do not count: " + rejection);
         }

@@ -3,9 +3,9 @@
  * outside it: in a locked bucket, in time stamps, at witnesses, or in the auditor's own files.
  *
  * <p>{@link AuditCommand} runs one {@link AnchorAudit} for each ledger. {@link AnchorEvidenceCollector} and
- * {@link WitnessEvidence} fetch the checkpoints. The audit checks that the ledger, which it reads through
- * {@link AuditedLedger}, extends each of them, and that the times and object locks satisfy the {@link AuditRules}. It
- * accumulates one {@link AuditSource} for each kind of evidence, and ends with an {@link AuditResult}.
+ * {@link WitnessEvidence} fetch the checkpoints. The audit reads the ledger through {@link AuditedLedger}. It checks
+ * that the ledger extends each checkpoint, and that the times and object locks satisfy the {@link AuditRules}. The
+ * audit accumulates one {@link AuditSource} for each kind of evidence, and ends with an {@link AuditResult}.
  * {@link AuditMemory} saves the findings, so that the next audit reads only newer evidence.
  */
 @NullMarked

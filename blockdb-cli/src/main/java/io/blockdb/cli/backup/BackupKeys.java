@@ -55,15 +55,18 @@ final class BackupKeys {
             description = "The key file of an encrypted continuous backup.")
     private @Nullable Path keyFile;
 
-    /** The ledgers whose backup is signed by a retired key, but ends before that key's last valid block. */
+    /**
+     * The ledgers whose backup is signed by a retired key, and ends before that key's last valid block. Nothing proves
+     * that such a backup belongs to the same history as the key list.
+     */
     private final Set<LedgerId> unproved = new HashSet<>();
 
     /** For each ledger, the largest block count at which the key list retires a key. */
     private final Map<LedgerId, Long> listedBlocks = new HashMap<>();
 
     /**
-     * Accepts a checkpoint that a retired key has signed, and records its ledger as unproved. A restore consults this
-     * policy only if the backup ends before the key's last valid block.
+     * Accepts a checkpoint that a retired but uncompromised key has signed, and records the checkpoint's ledger as
+     * unproved. A restore consults this policy only if the backup ends before the key's last valid block.
      */
     private final RetiredKeyPolicy retiredKeyPolicy = new RetiredKeyPolicy() {
         @Override
@@ -78,8 +81,8 @@ final class BackupKeys {
     };
 
     /**
-     * Returns the JSON field {@code unproved} for a restored ledger: "retired-key", as in {@code check}, if its
-     * signature is unconfirmed, and otherwise an empty list.
+     * Returns the JSON field {@code unproved} for a restored ledger. If the backup depends on an unconfirmed signature
+     * by a retired key, the list has "retired-key", as in {@code check}. Otherwise it is empty.
      */
     List<String> unproved(RestoreReport report) {
         return unproved.contains(report.ledgerId()) ? List.of("retired-key") : List.of();
@@ -148,7 +151,7 @@ final class BackupKeys {
 
     /**
      * Compares a restored ledger's keys with the key list. If the ledger has retired every key that the list retires,
-     * no rotation is missing, and {@link #notes(List)} omits its warning about that.
+     * {@link #notes(List)} omits its warning about a missing key rotation.
      */
     void compareWith(List<LedgerKey> restored) {
         KeyList list = list();

@@ -22,7 +22,8 @@ import picocli.CommandLine.Model.CommandSpec;
 record BackupLocation(String text, Path directory) {
     /**
      * Returns the location in a command's first positional argument. That argument is declared as a path, so that
-     * shells complete it, and a URL must therefore be taken from its original text.
+     * shells complete it. Converting a URL to a path would alter it, so a URL is taken from the argument's original
+     * text.
      */
     static BackupLocation of(CommandSpec command, Path directory) {
         return new BackupLocation(

@@ -7,9 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The advice that {@code restore} prints about <i>protections</i>: legal holds, retention extensions, permission
- * revocations and key retirements that came after the restored blocks. {@code WaysBackTest} runs the commands in these
- * messages.
+ * The advice that {@code restore} prints about <i>protections</i> that came after the restored blocks. Protections are
+ * legal holds, retention extensions, permission revocations and key retirements. {@code WaysBackTest} runs the commands
+ * in these messages.
  */
 final class ProtectionAdvice {
     static final String SKIP = "--skip-later-protections";

@@ -104,8 +104,8 @@ public final class CheckConsistencyCommand extends SentenceCommand {
             if (old.treeSize() == newer.treeSize() && !old.root().equals(newer.root())) {
                 throw new ProofException(ProofException.Step.CONSISTENCY, evidence(trusted, old, newer));
             }
-            // Accept even a retired key's signature on the older checkpoint, because the proof links it to the newer
-            // one.
+            // Accept even a retired key's signature on the older checkpoint, because the proof links that checkpoint to
+            // the newer, trusted one.
             trusted.withoutEnds().verify(old);
             trusted.verify(newer);
             proof.verify(old, newer);

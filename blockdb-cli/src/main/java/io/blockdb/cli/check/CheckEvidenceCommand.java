@@ -193,8 +193,8 @@ public final class CheckEvidenceCommand extends RecordsCommand {
 
     private boolean answers(@Nullable Answer answer, UnaryOperator<EvidenceQuestion> expected) {
         if (answer == null) {
-            // Find the query option that the user gave. Apart from --require, query options are the only ones that
-            // evidence files take and receipts do not.
+            // Find a query option that the user gave, for the error message. The query options are those that evidence
+            // files accept and receipts reject, except --require.
             String option = spec().commandLine().getParseResult().matchedOptions().stream()
                     .map(OptionSpec::longestName)
                     .filter(name -> ProofKind.RECEIPT.refuses(name) && !name.equals("--require"))
@@ -220,8 +220,8 @@ public final class CheckEvidenceCommand extends RecordsCommand {
     }
 
     /**
-     * Returns the largest anchored checkpoint that has the required cosignatures and time stamp, and covers every block
-     * on which one ledger's part of the file relies.
+     * Returns the largest anchored checkpoint in one ledger's part of an evidence file that has the required
+     * cosignatures and time stamp. The checkpoint must also cover every block on which that part relies.
      *
      * @throws ProofException if there is no such checkpoint
      */
@@ -230,9 +230,9 @@ public final class CheckEvidenceCommand extends RecordsCommand {
                 .mapToLong(each -> (each.erasure() == null ? each.entry() : each.erasure()).height())
                 .max()
                 .orElse(0);
-        // A query result also claims that there were no other writes, so the anchor must cover the table root that
-        // proves this. It need not cover the signed totals, which are usually newer than every anchor: that only leaves
-        // the not-rewritten claim open.
+        // A query result also claims that there were no other writes, so the anchor must cover the table's Merkle root
+        // that proves this. The anchor need not cover the signed entry counts (totals), which are usually newer than
+        // every anchor. If it does not, the file is still valid, but its not-rewritten claim is rated open.
         Answer.Period period = part.period();
         if (period != null) {
             newest = Math.max(newest, Math.max(period.start() - 1, period.rootHeight()));

@@ -127,8 +127,8 @@ public final class CheckExportCommand extends SentenceCommand {
             throw unreadable(new IOException("it is empty"));
         }
         for (; line != null; line = line(in)) {
-            // Repair lines that mail programs or editors may have altered. Entry lines are immune to that, and too
-            // numerous to scan.
+            // Repair lines that mail programs or editors may have altered. Skip the repair for intact entry lines,
+            // which such programs do not alter, and which are too numerous to scan.
             byte[] json = line.startsWith("{\"entry\"") && line.endsWith("}")
                     ? line.getBytes(StandardCharsets.UTF_8)
                     : SavedText.json(line);

@@ -191,8 +191,9 @@ public final class CheckReceiptCommand extends SentenceCommand {
             throw new UsageException("--value and --checkpoint are for the receipt of one entry, and " + file
                     + " is the bundle of a transaction");
         }
+        // Parse the checkpoints first, so that a malformed one is reported as unreadable rather than as invalid.
         for (Bundle.Part part : bundle.parts()) {
-            Checkpoint unused = Checkpoint.parse(part.outcome().checkpoint()); // malformed, not invalid
+            Checkpoint unused = Checkpoint.parse(part.outcome().checkpoint());
         }
         ProvedTransaction proved = BundleVerifier.verify(bundle, retired.keyring());
         List<Endorsement> endorsements = new ArrayList<>();
@@ -243,8 +244,8 @@ public final class CheckReceiptCommand extends SentenceCommand {
     }
 
     /**
-     * Throws if a trusted key has signed both checkpoints although they conflict (equivocation). A valid signature of
-     * that key on each is sufficient evidence, even if another signature line makes a checkpoint invalid.
+     * Throws if a trusted key has signed both checkpoints although they conflict (equivocation). That key's two valid
+     * signatures are sufficient evidence, even if some other signature makes one of the checkpoints invalid.
      */
     private static void rejectEquivocation(Checkpoint remembered, Checkpoint ofReceipt, CheckpointVerifier trusted)
             throws ProofException {
@@ -362,7 +363,10 @@ public final class CheckReceiptCommand extends SentenceCommand {
         return text.isEmpty() ? "" : ": " + exactly(text);
     }
 
-    /** Formats bytes unambiguously: a backslash in the text is doubled, unlike one that begins an escape. */
+    /**
+     * Formats bytes unambiguously for a terminal. Literal backslashes are doubled, so that they cannot be confused with
+     * the escape sequences for control characters.
+     */
     static String exactly(byte[] bytes) {
         String text = Utf8.decode(bytes);
         return text == null ? Text.shown(bytes) : exactly(text);

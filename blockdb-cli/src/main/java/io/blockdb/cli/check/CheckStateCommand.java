@@ -203,8 +203,8 @@ public final class CheckStateCommand extends RecordsCommand {
         try (StateFile proofs = new StateFile(input)) {
             for (StateProof proof; (proof = proofs.next()) != null; ) {
                 session().cancellation().check();
-                // The root is not verified yet. That is safe, because the page is then checked against it, so a false
-                // shard number fails.
+                // Take the shard number from the table root that the page states. That root is not verified yet, but
+                // the page is checked against it below, so a false shard number fails there.
                 StateRoot root = statedRoot(proof);
                 if (asked.at().isEmpty() && !heights.isEmpty() && heights.size() != root.shards()) {
                     throw new ProofException(
@@ -230,8 +230,8 @@ public final class CheckStateCommand extends RecordsCommand {
 
     /**
      * Verifies the bundles and receipts that follow the pages, and adds their entries to {@code late} for the next pass
-     * over the file. They belong to <i>late</i> transactions, which commit within the cross-shard snapshot but write to
-     * another shard after it.
+     * over the file. These entries belong to <i>late</i> transactions. Such a transaction commits within the
+     * cross-shard snapshot, but one of its shards writes the entries only after that shard's snapshot height.
      */
     private static void addLate(
             StateFile proofs, List<ProvedState> ends, List<Long> heights, Keyring keyring, LateRows late)
@@ -260,8 +260,9 @@ public final class CheckStateCommand extends RecordsCommand {
     }
 
     /**
-     * Returns the snapshot's height in a transaction's home shard, when the file has no page of that shard. The shard's
-     * number is derived from the keys that the transaction wrote there.
+     * Returns the cross-shard snapshot's height in a transaction's home shard, the shard that stores the commit record.
+     * This is for files that have no page of that shard, so the shard's number is derived from the keys that the
+     * transaction wrote there.
      */
     private static long heightOf(ProvedTransaction.Part home, List<Long> heights, long shards) throws ProofException {
         for (EntryLeaf entry : home.entries()) {

@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 public final class CheckpointsInFile {
     /**
      * Matches a JSON field named "checkpoint" or "seal", and captures its value. Text inside a JSON string cannot
-     * match, because its quotes are escaped.
+     * match, because any quotes in that text are escaped.
      */
     private static final Pattern NOTE =
             Pattern.compile("\"(?:checkpoint|seal)\"\\s*:\\s*(\"(?:[^\"\\\\]++|\\\\.)*+\")");

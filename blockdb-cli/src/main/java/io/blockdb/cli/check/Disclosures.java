@@ -28,8 +28,9 @@ public final class Disclosures {
     }
 
     /**
-     * Returns report lines for the recipient of an evidence file: the number of disclosed keys, and any records outside
-     * the result whose entries the file contains. Their values are never printed.
+     * Returns report lines for the recipient of an evidence file. They give the number of disclosed keys, and list any
+     * records that the file contains although they are outside the query result. The values of those records are never
+     * printed.
      */
     static List<String> of(Evidence evidence) {
         List<String> lines = new ArrayList<>(List.of(LABEL + countOf(evidence.revealedKeys())));

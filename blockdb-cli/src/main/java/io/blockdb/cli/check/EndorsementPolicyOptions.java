@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 
 /**
  * The {@code --witnesses} and {@code --stamp-ca} options, which require cosignatures or a time stamp on a checkpoint.
- * Also formats those that were found.
+ * This class also formats the cosignatures and the time stamp that were found.
  */
 final class EndorsementPolicyOptions {
     @Option(

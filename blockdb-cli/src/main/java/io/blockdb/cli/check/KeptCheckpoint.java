@@ -15,7 +15,8 @@ import java.util.stream.Collectors;
  * A checkpoint that the user saved earlier, with which a receipt or an evidence file must be consistent.
  *
  * @param name the name of the checkpoint's file
- * @param proofs the available consistency proofs, one of which is needed if the two checkpoints differ in size
+ * @param proofs the available consistency proofs. One is needed if the saved checkpoint and the proof file's checkpoint
+ *     differ in size
  */
 record KeptCheckpoint(String name, Checkpoint checkpoint, List<GrowthProof> proofs) {
     /**
@@ -40,8 +41,8 @@ record KeptCheckpoint(String name, Checkpoint checkpoint, List<GrowthProof> proo
                     ProofException.Step.CONSISTENCY, CheckConsistencyCommand.evidence(trusted, checkpoint, head));
         }
         try {
-            // Accept a retired key's signature on an older checkpoint, because it is linked to the file's verified
-            // checkpoint.
+            // If the saved checkpoint is not the newer one, accept a retired key's signature on it, because it is
+            // linked to the file's verified checkpoint.
             (checkpoint.treeSize() <= head.treeSize() ? trusted.withoutEnds() : trusted).verify(checkpoint);
             if (head.treeSize() != checkpoint.treeSize()) {
                 verifyGrowth(file, head);

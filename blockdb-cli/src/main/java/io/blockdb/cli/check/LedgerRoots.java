@@ -81,8 +81,8 @@ public final class LedgerRoots {
     }
 
     /**
-     * Returns the keys that a ledger records as compromised: for each key id, the tree up to which the key is still
-     * trusted.
+     * Returns the keys that a ledger records as compromised: for each key id, the block count and Merkle root up to
+     * which the key is still trusted.
      */
     public Map<String, KeyEnd> stolenKeys(LedgerId ledger) throws IOException {
         if (server != null) {
@@ -154,8 +154,8 @@ public final class LedgerRoots {
     }
 
     /**
-     * Returns the proof requests for a ledger. Those for shard 0 omit the ledger id, which a server of a release
-     * without shards would not recognise.
+     * Returns the proof requests for a ledger. Requests for shard 0 omit the ledger id, because a server of a release
+     * without shards would not recognise that parameter.
      */
     private ProofCalls calls(LedgerId ledger) throws IOException {
         return new ProofCalls(shardOf(ledger) == 0 ? null : ledger, false);

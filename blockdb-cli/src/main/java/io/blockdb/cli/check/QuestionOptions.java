@@ -98,8 +98,8 @@ public final class QuestionOptions {
     }
 
     /**
-     * Returns a query with the command line's filters and another query's table and period. If the options do not suit
-     * the other query's type, only its table is used.
+     * Returns a query that combines the command line's filters with the table, type and period of {@code other}. If the
+     * command line's options do not suit that type, only the table is taken from {@code other}.
      */
     EvidenceQuestion appliedTo(EvidenceQuestion other) {
         EvidenceQuestion own = question(other.wholeTable(), null, null, null, Map.of());

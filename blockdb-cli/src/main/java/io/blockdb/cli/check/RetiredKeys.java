@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Decides whether signatures by retired keys in one proof file count, using the consistency proofs that the user
- * supplied. It collects whatever remains unproved, for the verdict.
+ * Decides whether to accept the signatures of retired keys in one proof file, using the consistency proofs that the
+ * user supplied. It collects whatever remains unproved, for the verdict.
  *
  * <p>Threading: not thread-safe; each command creates its own.
  */
@@ -75,8 +75,8 @@ final class RetiredKeys implements RetiredKeyPolicy {
     }
 
     /**
-     * Returns the headline for a valid file: a check mark and {@code sentence}, or the text of {@link #doubt} if a
-     * retired key leaves the proof open.
+     * Returns the headline for a valid file: a check mark and {@code sentence}, or the text of {@link #doubt} if the
+     * file depends on an unconfirmed signature by a retired key.
      *
      * @param sentence states what the file proves
      */
@@ -118,7 +118,7 @@ final class RetiredKeys implements RetiredKeyPolicy {
 
     /**
      * Prints a note if a verified checkpoint depends on a key that may be retired. Plain keys, unlike a key list, do
-     * not record retirement, so the only sign is that {@code --key} contains a later key.
+     * not record retirement. A key is therefore suspect if {@code --key} also contains a later key of the same signer.
      */
     void noteOlderKeys(List<Checkpoint> verified) throws ProofException {
         Set<String> ids = new LinkedHashSet<>();

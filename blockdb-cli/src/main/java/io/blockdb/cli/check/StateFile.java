@@ -26,8 +26,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the pages of a state proof file, one at a time. A page ends with its JSON object rather than its line, so line
- * wrapping and indentation do no harm.
+ * Reads the pages of a state proof file, one at a time. Each page is one JSON object, and ends at its closing brace
+ * rather than at a line break, so line wrapping and indentation do no harm.
  *
  * <p>Threading: not thread-safe.
  */
@@ -67,8 +67,9 @@ final class StateFile implements Closeable {
     }
 
     /**
-     * Returns the queries that a state proof might answer. If it has only one key, the queries for that key's latest
-     * entry and history come first. Then follows each prefix that all its keys share, shortest first.
+     * Returns the queries that a state proof might answer. If the proof has only one key, the queries for that key's
+     * latest entry and history come first. Then follows a query for each prefix that all keys of the proof share,
+     * shortest first.
      */
     static List<StateQuestion> likelyQuestions(ProofInput file, Keyring keyring)
             throws IOException, MalformedException, ProofException {
@@ -151,16 +152,17 @@ final class StateFile implements Closeable {
     }
 
     /**
-     * Returns the bundles of late transactions, which commit within the cross-shard snapshot but write after it. The
-     * list is complete once {@link #next} has returned null.
+     * Returns the bundles of late transactions. Such a transaction commits within the cross-shard snapshot, but one of
+     * its shards writes the entries only after that shard's snapshot height. The list is complete once {@link #next}
+     * has returned null.
      */
     List<Bundle> bundles() {
         return bundles;
     }
 
     /**
-     * Returns the receipts for the entries that late transactions wrote after the snapshot, in the order of
-     * {@link #bundles()}.
+     * Returns the receipts for the entries that the transactions of {@link #bundles()} wrote after the cross-shard
+     * snapshot, in the order of those bundles.
      */
     List<Receipt> receipts() {
         return receipts;

@@ -115,8 +115,8 @@ public final class StateRows {
     }
 
     /**
-     * Returns the text of the STATE column. A missing value takes precedence over expiry, which also has its own
-     * column.
+     * Returns the text of the STATE column. A revision that has expired and lacks its value is shown as lacking the
+     * value, because the expiry time has its own column.
      */
     private String state(ProvedRevision revision) {
         if (revision.deletion()) {
@@ -135,8 +135,8 @@ public final class StateRows {
     }
 
     /**
-     * Returns the verdict sentence for rows that were verified only by receipts, which claims neither completeness nor
-     * recency.
+     * Returns the verdict sentence for rows that were verified only by receipts. The sentence does not claim that the
+     * rows are complete or the newest.
      *
      * @param when the snapshot, as formatted by {@link #when}
      */

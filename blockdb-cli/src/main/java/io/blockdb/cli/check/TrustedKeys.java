@@ -37,8 +37,8 @@ public final class TrustedKeys {
     public static final String SEPARATOR = "\\s*[,\\s]\\s*";
 
     /**
-     * Matches the key id inside a public key. An argument that matches is never treated as a file name, so that a
-     * planted file cannot replace the key.
+     * Matches the key id inside a public key. An argument that matches is never treated as a file name. Otherwise an
+     * attacker could substitute a key by planting a file that is named like the real key.
      */
     private static final Pattern KEY = Pattern.compile("\\+[0-9a-f]{8}\\+");
 
@@ -219,8 +219,9 @@ public final class TrustedKeys {
     }
 
     /**
-     * Returns one string of keys for each signer. One signer cannot reach a threshold above 1, so in that case a single
-     * value is split into signers, by paragraph or else by line.
+     * Returns one string of keys for each signer. Normally each value of {@code --key} is one signer. But one signer
+     * cannot reach a threshold above 1, so with such a threshold a single value is split into signers, by paragraph or
+     * else by line.
      */
     private static List<String> split(List<String> options, int threshold, Consumer<String> notes) {
         List<String> texts = options.stream().map(TrustedKeys::text).toList();

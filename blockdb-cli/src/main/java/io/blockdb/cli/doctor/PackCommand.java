@@ -14,8 +14,8 @@ import java.util.List;
 import picocli.CommandLine.Command;
 
 /**
- * The {@code pack} command, which compresses all sealed ledger segments now. A server does this in the background, but
- * other commands exit too soon for that.
+ * The {@code pack} command, which compresses all sealed ledger segments now. A server compresses them in the
+ * background, but other commands exit before background compression can run.
  */
 @Command(
         name = "pack",

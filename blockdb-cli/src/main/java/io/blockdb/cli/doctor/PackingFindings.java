@@ -12,8 +12,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The {@code doctor} check that recommends ledger compression (packing) if it is off: always for a cluster member, and
- * otherwise once a segment is full. A failed request yields no finding, because other checks report it.
+ * The {@code doctor} check that recommends ledger compression (packing) if it is off and a segment is full. A running
+ * cluster member gets the advice even before that. A failed request yields no finding, because other checks report the
+ * failure.
  */
 final class PackingFindings {
     private PackingFindings() {}

@@ -69,7 +69,7 @@ final class DefinitionsExport {
     }
 
     /**
-     * Returns whether the database is a local directory. Throws unless the user is an admin, or if the directory holds
+     * Returns whether the database is a local directory. Throws if the user is not an admin, or if the directory holds
      * only one shard of a database.
      */
     private static boolean isDirectory(Database db) throws IOException {

@@ -306,8 +306,8 @@ public final class ExportCommand extends BaseCommand {
     }
 
     /**
-     * Prints a note that lists the definitions which a plain export omits. The note does not reveal whether definitions
-     * exist that the user may not see.
+     * Prints a note that lists the definitions, such as legal holds and indexes, that a plain export omits. If the user
+     * may not see holds and grants, the note does not reveal whether any exist.
      */
     private void noteLeftBehind(Database db, StoreSnapshot snapshot, @Nullable TableName only, boolean lacksErased) {
         String lacking;

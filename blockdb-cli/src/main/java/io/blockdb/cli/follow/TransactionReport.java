@@ -22,8 +22,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prints the changes of one PostgreSQL transaction for {@code follow --show}. The connector stores a large transaction
- * in several parts; only one part's transaction record and one row are in memory at a time.
+ * Prints the changes of one PostgreSQL transaction for {@code follow --show}. The connector splits a large transaction
+ * into <i>parts</i>, each with its own record in the connector's transaction table. Only one such record and one
+ * changed row are in memory at a time.
  */
 final class TransactionReport {
 
@@ -57,7 +58,10 @@ final class TransactionReport {
         hasImportedParts = first > 0;
     }
 
-    /** Returns whether the report omits imported parts, whose changes are in a previous database. */
+    /**
+     * Returns whether the report omits parts of the transaction because their records were imported. The changes of
+     * those parts are in a previous database.
+     */
     boolean hasImportedParts() {
         return hasImportedParts;
     }
@@ -185,8 +189,8 @@ final class TransactionReport {
     }
 
     /**
-     * Writes a value as a JSON field. A row is written as an object, an erased value as the string "(erased)", and any
-     * other value, which another writer must have stored, as a string.
+     * Writes a value as a JSON field. A row is written as an object, and an erased value as the string "(erased)". Any
+     * other value cannot come from the connector, and is written as a string.
      */
     private static void write(JsonGenerator json, String field, @Nullable Value value) throws IOException {
         byte[] bytes = bytes(value);

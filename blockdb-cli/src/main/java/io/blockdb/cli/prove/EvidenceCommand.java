@@ -87,7 +87,8 @@ import picocli.CommandLine.Parameters;
         })
 public final class EvidenceCommand extends BaseCommand {
     /**
-     * How far a file about the current state may end before its creation time without causing a note, in microseconds.
+     * How far the contents of a file about the current state may lag behind the file's creation time without causing a
+     * note, in microseconds.
      */
     private static final long LATE_MICROS = TimeUnit.HOURS.toMicros(1);
 
@@ -209,8 +210,8 @@ public final class EvidenceCommand extends BaseCommand {
         DatabaseProvider source = database();
         byte[] bytes = source.signing(db -> {
             if (db instanceof RemoteDatabase server) {
-                // Leave the check of the table to the server, which alone can distinguish a missing table from a
-                // missing permission.
+                // Let the server check that the table exists, because only the server can distinguish a missing table
+                // from a missing permission.
                 return PendingCount.repeat(() -> fetch(
                         server,
                         withBreaks ->
@@ -227,7 +228,8 @@ public final class EvidenceCommand extends BaseCommand {
             if (!complete) {
                 throw new IOException(found + ", so nothing was written: upgrade all servers, and ask again");
             }
-            // A server of release 0.5.0 includes records outside the result only for the completeness proof.
+            // A server of release 0.5.0 includes records outside the result only for the completeness proof, so retry
+            // without that proof.
             messages().warning(found + ", so it is made again without the proof of completeness: upgrade all servers");
             return writeAnswer(question, false);
         }
@@ -244,8 +246,8 @@ public final class EvidenceCommand extends BaseCommand {
     }
 
     /**
-     * Returns the warnings that may explain an empty query result. They are printed because no evidence file, which
-     * would contain them, is written.
+     * Returns the warnings that may explain an empty query result. They are normally part of the evidence file, but no
+     * file is written for an empty result.
      */
     private static ReadNotes notes(Database db, EvidenceQuestion question) throws IOException {
         ReadPoint to = EvidenceQuestion.point(question.to());
@@ -401,8 +403,8 @@ public final class EvidenceCommand extends BaseCommand {
     }
 
     /**
-     * Returns whether a file about the current state ends more than {@link #LATE_MICROS} before it was created, as one
-     * made from an old copy does.
+     * Returns whether an evidence file about the current state ends more than {@link #LATE_MICROS} before the file was
+     * created. That happens, for example, if the file was made from an old copy of the database.
      */
     private static boolean endsLongAgo(Evidence evidence) {
         Answer answer = evidence.answer();

@@ -88,8 +88,9 @@ abstract class KeyChangeCommand extends BaseCommand {
     }
 
     /**
-     * Warns that a key change in a directory restored from a cluster makes it diverge from surviving members. A live
-     * member's directory rejects the change, so a directory that names members here must be a restored one.
+     * Warns if the data directory was restored from a cluster, because the key change makes its ledger diverge from any
+     * surviving members. A live member's directory would have rejected the key change, so a directory that still lists
+     * members must be a restored one.
      */
     private void warnOfSurvivors() throws IOException {
         Path directory = database().directory();
@@ -107,8 +108,8 @@ abstract class KeyChangeCommand extends BaseCommand {
     }
 
     /**
-     * Changes the key of every target, and then throws the first failure, if any. A shard that fails must not prevent
-     * the others from signing again.
+     * Changes the key of every target, and then throws the first failure, if any. One failing shard must not prevent
+     * the other shards from getting a working key.
      */
     private void changeEach(List<Target> targets, KeyChange change, List<KeyRotation> done) throws IOException {
         IOException first = null;
@@ -154,8 +155,8 @@ abstract class KeyChangeCommand extends BaseCommand {
     }
 
     /**
-     * Returns the shards to change. A server forwards requests for a shard that it does not hold, and not always to the
-     * same member, so such shards are skipped unless lost keys are being replaced.
+     * Returns the shards whose keys to change. Shards that the queried server does not hold are skipped, unless lost
+     * keys are being replaced. The server would forward their requests, and not always to the same member.
      */
     private List<Target> targets(List<DatabaseProvider> all, KeyChange change) throws IOException {
         RemoteDatabase server = RemoteShards.serverOf(database());
@@ -181,9 +182,11 @@ abstract class KeyChangeCommand extends BaseCommand {
     }
 
     /**
-     * Returns the shards to rotate, after checking that none is likely to fail. Verifiers need the new key list as soon
-     * as one key is retired, and that list needs every shard. So each shard first signs a checkpoint and, unless some
-     * already have a prepared key, prepares one, which takes all steps of a rotation but the last.
+     * Returns the shards to rotate, after checking that none is likely to fail. A partial rotation is harmful:
+     * verifiers need the new key list as soon as one key is retired, and printing that list needs every shard.
+     *
+     * <p>So each shard first signs a checkpoint. Then, unless some shards already have a prepared key, each shard
+     * prepares a key, which exercises all steps of a rotation but the last.
      */
     private List<Target> readyToRotate(List<DatabaseProvider> all, List<Target> targets) throws IOException {
         for (int shard = 0; shard < all.size(); shard++) {
@@ -229,9 +232,9 @@ abstract class KeyChangeCommand extends BaseCommand {
     }
 
     /**
-     * Returns the shards that have a prepared key, that is, two active keys of one member. If there are any, only they
-     * are rotated, so that repeating an interrupted rotation does not give the finished shards new keys that no
-     * verifier has.
+     * Returns the shards that have a prepared key, that is, two active keys of one member. If there are any, only those
+     * shards are rotated. Otherwise, repeating an interrupted rotation would rotate the finished shards again, to keys
+     * that no verifier has.
      */
     private List<Target> prepared(List<Target> targets) throws IOException {
         List<Target> prepared = new ArrayList<>();

@@ -74,8 +74,8 @@ public final class KeyCommand extends RecordsCommand {
             stolen.addAll(source.reading(db -> db.proofs().stolenKeys()).keySet());
         }
         if (format == OutputFormat.RAW) {
-            // Omit compromised keys: the plain format cannot mark them, so a verifier would accept the attacker's
-            // signatures.
+            // Omit compromised keys. The plain format cannot mark a key as compromised, so a verifier would accept the
+            // attacker's signatures.
             keys.removeIf(key -> stolen.contains(key.key().keyId()));
             for (String line : KeyText.lines(keys)) {
                 out().line(line);

@@ -106,8 +106,9 @@ public final class KeyListCommand extends BaseCommand {
     }
 
     /**
-     * Warns that the successor of a compromised key may be compromised too. The ledger records neither when the
-     * compromise happened, nor whether the successor came from {@code key prepare} or {@code key rotate}.
+     * Warns that the successor of a compromised key may be compromised too, if it was prepared before the compromise.
+     * The warning is only conditional, because the ledger records neither when the compromise happened, nor whether the
+     * successor came from {@code key prepare} or {@code key rotate}.
      */
     private void warnOfPreparedKeys(List<LedgerKey> keys, List<LedgerKey> reported, Set<String> recorded) {
         List<String> successors = keys.stream()
@@ -222,9 +223,9 @@ public final class KeyListCommand extends BaseCommand {
     }
 
     /**
-     * Returns the tree up to which a key is trusted, or null if the key is active. That is the tree at its retirement
-     * or, for a compromised key, the earlier checkpoint {@code kept}. Verifiers assume that all roots in a key list
-     * belong to one history, so the ledger must extend that checkpoint.
+     * Returns the block count and Merkle root up to which a key is trusted, or null if the key is active. Trust ends at
+     * the key's retirement or, for a compromised key, at the checkpoint {@code kept} if that is earlier. The ledger
+     * must extend {@code kept}, because verifiers assume that all roots in a key list belong to one history.
      */
     private @Nullable KeyEnd end(LedgerRoots database, LedgerKey key, @Nullable Checkpoint kept) throws IOException {
         if (key.active()) {

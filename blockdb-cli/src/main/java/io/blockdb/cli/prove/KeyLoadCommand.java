@@ -58,8 +58,7 @@ final class KeyLoadCommand extends BaseCommand {
      * The planned action for one ledger.
      *
      * @param active the ledger's active keys that are not compromised
-     * @param taken the saved keys to load, all of one member; empty if there are none, or {@code rejectionReason} is
-     *     set
+     * @param taken the saved keys to load, all of one member; empty if there are none, or {@code refusal} is set
      * @param refusal the reason why the saved keys must not be loaded into the directory, or null
      * @param notes messages for the user about the ledger's other keys
      */
@@ -104,8 +103,8 @@ final class KeyLoadCommand extends BaseCommand {
             throw new UsageException("nothing was loaded: " + rejections.get(0));
         }
         plans.forEach(plan -> plan.notes().forEach(messages()::note));
-        // A rejected shard is only a note: a restored server soon creates its own keys for the shards in which another
-        // member signs.
+        // A shard that rejects the saved keys causes only a note. That case is normal: where the saved keys are another
+        // member's, a restored server may already have created its own key.
         rejections.forEach(refusal -> messages().note("a shard is left as it is: " + refusal));
         if (loads.isEmpty()) {
             throw new IOException(

@@ -105,8 +105,8 @@ public final class ProveConsistencyCommand extends BaseCommand {
     }
 
     /**
-     * For each checkpoint in the {@code --from} file that a retired key has signed, prints a consistency proof to the
-     * tree at which the key list ends that key. Returns the exit code.
+     * Prints a consistency proof for each checkpoint in the {@code --from} file that a retired key has signed. Each
+     * proof leads to that key's last valid block, as the key list gives it. Returns the exit code.
      */
     private int proveEnds(Keyring keys) throws IOException, ProofException {
         List<Checkpoint> signed;

@@ -52,15 +52,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class CheckedDatabase {
     /**
-     * The caveats that make a result only partly proved, so that it gets no check mark. The other caveats are inherent
-     * in the kind of query, or visible in a row's state.
+     * The caveats (limits of what a proof shows) that make a result only partly proved, so that the result gets no
+     * check mark. The other caveats are inherent in the kind of query, or visible in a row's state.
      */
     private static final Set<Caveat> UNCHECKED =
             Set.of(Caveat.TIME, Caveat.EXPIRY, Caveat.GAPS, Caveat.DELETES, Caveat.OTHER_WRITES, Caveat.AUTHOR);
 
     /**
-     * The warning about recording gaps that follows every proved list of changes. It is unconditional, so that a proxy
-     * gains nothing by dropping the server's unsigned warnings about gaps.
+     * The warning about recording gaps that follows every proved list of changes. It is printed even if the server
+     * reports no gap, because the server's own warnings are unsigned, and a proxy could have dropped them.
      */
     static final String BREAKS_UNPROVED =
             "  Not proved: that every change has reached the ledger. Only 'evidence' has the breaks under a signature.";
@@ -166,8 +166,8 @@ final class CheckedDatabase {
     }
 
     /**
-     * Trusts the keys that an older release stored without showing them all to the user. If there are none, trusts the
-     * keys that sign now (trust on first use).
+     * Trusts the stored keys that the user has not been shown, as an older release leaves them. If no keys are stored,
+     * trusts the keys that sign now (trust on first use).
      */
     private void addUnshownKeys(UntrustedEvidenceSource source) throws IOException {
         Receipt layout = source.layout();
@@ -189,8 +189,8 @@ final class CheckedDatabase {
     }
 
     /**
-     * Returns the keys that have signed a ledger's current cosigned checkpoint. The database's own list only supplies
-     * the candidates, so a listed key that has not signed is never trusted.
+     * Returns the keys that have signed a ledger's current cosigned checkpoint. The database's own key list only
+     * supplies the candidates, so a listed key that has not signed is never trusted.
      */
     private static List<VerifierKey> signers(UntrustedEvidenceSource source, @Nullable LedgerId ledger)
             throws IOException {
@@ -213,7 +213,8 @@ final class CheckedDatabase {
 
     /**
      * Throws before a write if none of a ledger's active keys is trusted, because the write could then not be verified.
-     * A command writes only once, so it simply fetches the keys, which also works for a directory and an older server.
+     * The check costs a request for the keys, which is acceptable because a command writes only once. It also works for
+     * a directory and an older server.
      */
     void requireSigningKey(Database db, LedgerId ledger) throws IOException {
         List<LedgerKey> listed = db instanceof RemoteDatabase server
@@ -290,8 +291,8 @@ final class CheckedDatabase {
     }
 
     /**
-     * Adds the caveats that leave a result partly unproved to the command's JSON output, under the names that the
-     * Python and JavaScript clients use. Returns the verdict unchanged.
+     * Adds to the command's JSON output the caveats that leave a result partly unproved. It uses the same names for
+     * them as the Python and JavaScript clients. Returns the verdict unchanged.
      *
      * @param alsoAsked caveats beyond {@link #UNCHECKED} that matter for this particular query
      */
@@ -322,7 +323,7 @@ final class CheckedDatabase {
 
     /**
      * Converts the failure of a call that has written nothing into the exception to report, or rethrows it. The
-     * resulting exit code never equals that of an absent key.
+     * resulting exit code is never 1, so that a script cannot mistake the failure for an absent key.
      */
     static IOException failure(CliSession session, RuntimeException e) throws IOException {
         if (e instanceof RefusedException refused) {

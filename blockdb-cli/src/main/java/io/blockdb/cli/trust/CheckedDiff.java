@@ -136,8 +136,8 @@ public final class CheckedDiff {
     }
 
     /**
-     * Returns a phrase that explains how the author filter was interpreted. Receipts contain ids but no names, so a
-     * name never matches a principal.
+     * Returns a phrase that explains how the author filter was interpreted. Receipts contain principals' ids but not
+     * their names, so in a verified diff a name never matches a principal.
      */
     private static String by(String author) {
         return Principal.isId(author)

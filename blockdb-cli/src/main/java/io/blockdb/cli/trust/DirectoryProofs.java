@@ -137,8 +137,8 @@ record DirectoryProofs(Database db, @Nullable String cannotSign) implements Untr
 
     @Override
     public MomentProof moment(TableName table, AsOf asOf) {
-        // A proof includes the block's header, and so its timestamp, only if a time is requested. For a fixed height,
-        // request an arbitrary time.
+        // The proof must contain the block's timestamp, but includes the block's header only if a time is requested. So
+        // for a fixed height, request an arbitrary time.
         boolean fixed = !asOf.heights().isEmpty();
         Long micros = fixed ? Long.valueOf(0) : asOf.point().micros();
         return read(() -> {

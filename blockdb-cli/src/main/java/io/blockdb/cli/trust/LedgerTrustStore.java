@@ -55,8 +55,8 @@ final class LedgerTrustStore {
     }
 
     /**
-     * Returns the keys stored for a ledger, or an empty list if there are none. Those of shard 0 include the keys of
-     * all other shards.
+     * Returns the keys stored for a ledger, or an empty list if there are none. The keys of a sharded database are all
+     * stored under the ledger of shard 0.
      */
     List<VerifierKey> keys(LedgerId ledger) throws IOException {
         List<VerifierKey> keys = new ArrayList<>();
@@ -72,8 +72,8 @@ final class LedgerTrustStore {
     }
 
     /**
-     * Returns whether the user has specified or been shown all stored keys of a ledger. An older release showed only
-     * one of them.
+     * Returns whether the user has specified or been shown all stored keys of a ledger. The result is false for keys
+     * that an older release stored, because that release shows only one key.
      */
     boolean wereShown(LedgerId ledger) {
         return Files.exists(directory.resolve(ledger + ".shown"));
@@ -112,8 +112,8 @@ final class LedgerTrustStore {
     /** Saves a checkpoint that conflicts with the trusted one, and returns the file's path. */
     Path keepEvidence(LedgerId ledger, String note) throws IOException {
         Path file = directory.resolve(ledger + ".conflict");
-        // Never overwrite the first conflicting checkpoint: it may have the same size as the trusted one, and so prove
-        // a fork.
+        // Never overwrite the first conflicting checkpoint. It may have the same size as the trusted checkpoint, and
+        // the two together then prove a fork.
         if (Files.exists(file) && !lines(file).equals(note.lines().toList())) {
             file = directory.resolve(ledger + ".latest.conflict");
         }

@@ -56,7 +56,7 @@ record EvidenceCheck(String file, Evidence evidence, Hash page) {
 
     /**
      * Returns the file's checkpoints, for {@code verify} to compare with the ledgers. Rerunning the query proves
-     * nothing about the file unless the ledgers extend them.
+     * nothing about the file unless the ledgers extend these checkpoints.
      */
     List<RootClaim> claims(List<VerifierKey> keys) {
         return evidence.parts().stream()
@@ -65,8 +65,8 @@ record EvidenceCheck(String file, Evidence evidence, Hash page) {
     }
 
     /**
-     * Compares the evidence file with a database that has passed verification, and returns its report with one failure
-     * for each difference.
+     * Compares the evidence file with a database that has passed verification. Returns that verification's report, with
+     * one failure for each difference.
      */
     VerifyReport addTo(VerifyReport report, RootCommand root, DatabaseProvider source) throws IOException {
         // Check the HTML page too: it is what people read, and a modified page can show anything even if the data is
@@ -123,8 +123,8 @@ record EvidenceCheck(String file, Evidence evidence, Hash page) {
     }
 
     /**
-     * Opens the remaining shards recursively, and then runs the comparison. All must be open at once, because a
-     * connector's records may be in any shard.
+     * Opens the remaining shards recursively, and then runs the comparison. All shards must be open at once, because
+     * the records in which a connector notes its recording gaps may be in any shard.
      */
     private AuditFindings inDirectory(ShardDirectories directories, int shards, List<BlockDb> open) throws IOException {
         if (open.size() == shards) {

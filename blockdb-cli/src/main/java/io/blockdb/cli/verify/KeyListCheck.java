@@ -65,7 +65,7 @@ record KeyListCheck(LedgerRoots roots) implements RetiredKeyPolicy {
 
     @Override
     public void unproved(Checkpoint checkpoint, String reason) {
-        // Ignore this: leadsTo never returns false, so only a checkpoint's extension lines can be unproved, and verify
-        // does not use them.
+        // Accept the checkpoint. leadsTo never returns false, so its Merkle root is proved. Only the checkpoint's
+        // extension lines remain unproved, and the verify command does not use them.
     }
 }

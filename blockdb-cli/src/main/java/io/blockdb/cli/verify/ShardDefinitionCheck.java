@@ -70,8 +70,10 @@ final class ShardDefinitionCheck {
         if (sequence < 0) {
             return false;
         }
+        // Without a transaction, no dependency is known. But for the setting of state proofs, the newest entry may be a
+        // later Merkle root of the table, which hides the transaction that changed the setting.
         if (ledger.shard().transactionOf(sequence) == null) {
-            return id.kind() == Definition.Kind.PROVED; // A later root entry can hide the transaction.
+            return id.kind() == Definition.Kind.PROVED;
         }
         Snapshot changed = ledger.snapshotAtSequence(sequence + 1);
         return ledger.shard().dependencies(sequence, changed).stream()

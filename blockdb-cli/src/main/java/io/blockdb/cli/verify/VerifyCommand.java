@@ -232,8 +232,8 @@ public final class VerifyCommand extends SentenceCommand {
     }
 
     /**
-     * Returns the usage error for a table or key that does not exist, with a hint at the likely mistake: a misspelt
-     * table, or a public key passed as {@code --key}, as other commands expect.
+     * Returns the usage error for a table or key that does not exist, with a hint at the likely mistake. That is a
+     * misspelt table, or a public key passed as {@code --key}, which is what the option means in other commands.
      */
     private UsageException nothingVerified(VerifyScope scope, String message) throws IOException {
         if (key != null) {

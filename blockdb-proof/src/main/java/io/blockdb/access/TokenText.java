@@ -34,7 +34,7 @@ public final class TokenText {
     }
 
     /**
-     * Creates a token from the ids of its principal and of itself, and a secret.
+     * Creates a token from its principal's id, its own id and a secret.
      *
      * @param secret {@link #SECRET_LENGTH} random bytes
      * @throws IllegalArgumentException if an id is invalid, or the secret has another length

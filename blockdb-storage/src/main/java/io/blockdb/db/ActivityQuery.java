@@ -215,8 +215,8 @@ public record ActivityQuery(
     }
 
     /**
-     * Returns a copy that lists an entry only if the record's value before or after it satisfies the conditions, which
-     * have the syntax of {@link Query#where(String)}.
+     * Returns a copy that lists an entry only if the record's value before or after that entry satisfies the
+     * conditions. The conditions have the syntax of {@link Query#where(String)}.
      */
     public ActivityQuery where(String conditions) {
         return new ActivityQuery(

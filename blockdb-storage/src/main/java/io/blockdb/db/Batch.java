@@ -230,8 +230,8 @@ public final class Batch {
                 bytes += delete.key().length;
                 leaves += EntryLeaf.encodedLength(authorUtf8.length, delete.table(), 0);
             } else if (operation instanceof Operation.Prepare) {
-                // A prepared part stores each key a second time, and each condition's table name at both ends of its
-                // range.
+                // A prepared transaction stores each key a second time. It also stores each condition as a key range,
+                // with the table name in both bounds.
                 leaves += leaves + bytes + COMMITTED_ENTRY_BYTES * (1L + conditions.size());
             } else if (operation instanceof Operation.Decide decide) {
                 leaves += COMMITTED_ENTRY_BYTES * (1L + decide.parts().size());
@@ -378,8 +378,8 @@ public final class Batch {
             byte[] salt,
             long expiresAt,
             boolean joined) {
-        // Copy a value that may go into a short frame, which stores no digest. If the caller modified the array between
-        // hashing and writing, the hash chain would break.
+        // Copy a value that may be stored in the ledger's short frame format. That format stores no digest, so if the
+        // caller modified the array between hashing and writing, the hash chain would break.
         byte[] stableValue =
                 !joined && value.length <= BlockEntry.SHORT_VALUE_MAX ? Arrays.copyOf(value, value.length) : value;
         byte[] leaf = EntryLeaf.encode(kind, author, table, key, stableValue, salt, expiresAt, joined);

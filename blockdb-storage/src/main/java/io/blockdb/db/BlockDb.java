@@ -833,9 +833,9 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * Adds the next signing key to the ledger, and has the old key sign a checkpoint that covers it. The old key keeps
-     * signing until {@link #rotateKey(String)}, so you can distribute the new public key first. Calling this again
-     * returns the same key, unless a newer one has been configured since.
+     * Adds the next signing key to the ledger, and has the old key sign a checkpoint that covers the new key's entry.
+     * The old key keeps signing until {@link #rotateKey(String)}, so you can distribute the new public key first.
+     * Calling this again returns the same key, unless a newer one has been configured since.
      *
      * <p>The new key is the newest key of {@link Options#signer}, if that is set. Otherwise it is the key in
      * {@link Options#signingKey} if the ledger has never used it, or else a generated key.
@@ -864,9 +864,9 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * Adds a signing key for this cluster member, unless it already has a usable one. Verifiers need a chain of trust
-     * to the new key. It therefore signs only after {@link #acceptCheckpoint} has received a checkpoint that covers the
-     * key's block and is signed by an older key.
+     * Adds a signing key for this cluster member, unless the member already has a usable one. Verifiers need a chain of
+     * trust to the new key. So the new key signs only after {@link #acceptCheckpoint} has received a checkpoint that
+     * covers the key's block and is signed by an older key.
      *
      * @return the height of the block that such a checkpoint must cover; -1 if this member can already sign
      * @throws CannotSignException if no other member can sign that checkpoint; the ledger was not changed
@@ -893,7 +893,8 @@ public final class BlockDb implements AutoCloseable {
      */
     public Checkpoint cosign(Checkpoint signed) throws IOException {
         Checkpoint cosigned = ifOpen().provers.cosign(signed);
-        totals.requireTrue(signed); // After cosigning, which ensures that this replica has all the blocks.
+        // Check the checkpoint's totals only now, because cosigning ensures that this replica has all the blocks.
+        totals.requireTrue(signed);
         return cosigned;
     }
 

@@ -125,7 +125,8 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
         long sequence = revision.sequence();
         long expiry = revision.expiresAt();
         boolean present = !revision.isDelete() && (inPeriod || expiry == 0 || expiry > fromTime);
-        // A delete proves that the key was still present, even if the delete's timestamp is after the expiry time.
+        // A revision that a delete follows did not expire, even if the delete's timestamp is after the expiry time,
+        // because only a present key can be deleted.
         boolean expired = present
                 && expiry != 0
                 && (newer == null

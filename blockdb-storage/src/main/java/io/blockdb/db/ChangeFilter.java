@@ -39,8 +39,8 @@ public final class ChangeFilter {
     }
 
     /**
-     * Finishes one record, and returns whether it matches the query. The record's missing fields are counted only if it
-     * passes all filters other than the conditions.
+     * Finishes one record, and returns whether it matches the query. The record's missing fields are counted only if
+     * the record passes all filters other than the conditions.
      */
     public boolean end(ChangeBuilder<?> change) throws IOException {
         boolean listed = change.end();

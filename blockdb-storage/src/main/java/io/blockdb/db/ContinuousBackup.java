@@ -130,8 +130,8 @@ public final class ContinuousBackup {
     }
 
     /**
-     * Takes a cross-shard snapshot, uploads its blocks that the bucket lacks, and writes a restore point. If nothing is
-     * new, this only does the work of {@link #watch}.
+     * Takes a cross-shard snapshot, uploads those of its blocks that the bucket lacks, and writes a restore point. If
+     * nothing is new, this only does the work of {@link #watch}.
      *
      * @return whether the snapshot can be restored. False means that one of its values was erased after the snapshot
      *     was taken, so another call is needed
@@ -149,7 +149,7 @@ public final class ContinuousBackup {
     }
 
     /**
-     * Uploads the new RFC 3161 timestamps from a server's data directory, with its lists of members and of former
+     * Uploads from a server's data directory the new RFC 3161 timestamps, the list of members and the list of former
      * backups. Call this only after {@link #copy} has succeeded.
      */
     public void copyStamps(Bucket dataDirectory) throws IOException {

@@ -315,7 +315,8 @@ public final class Engine {
     /**
      * Returns whether a batch's range conditions cover so many deleted or expired keys that
      * {@linkplain Batch#countingDeletedKeys counting them} would be slow, or would cause a rejection. The result
-     * depends on this replica's index, so applying a proposal must never use it.
+     * depends on this replica's index, and may differ between replicas, so applying a proposal must never call this
+     * method.
      */
     public boolean hasManyDeletedKeys(Batch batch) throws IOException {
         return DeletedKeys.areMany(state.index(), batch.conditions());

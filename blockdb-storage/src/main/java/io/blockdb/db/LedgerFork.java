@@ -64,8 +64,8 @@ public record LedgerFork(long commonBlocks, long ownEntries) {
     }
 
     /**
-     * Passes to {@code commands}, in ledger order, the CLI commands that would reapply the local replica's erasures and
-     * other protections after the fork to the other history.
+     * Lists the CLI commands that repeat, in the other history, what the local replica did after the fork to protect
+     * data, such as erasures and legal holds. They are passed to {@code commands} in ledger order.
      */
     public void protections(BlockDb own, Consumer<String> commands) throws IOException {
         if (commonBlocks == 0) {

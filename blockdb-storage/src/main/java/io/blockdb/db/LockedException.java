@@ -5,11 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown if a batch conflicts with a prepared cross-shard transaction, and can be retried once that is resolved.
- * Nothing was written. This occurs only in a sharded cluster. It is also thrown there if the keys of a cross-shard read
- * keep changing.
+ * Thrown in a sharded cluster if a batch conflicts with a prepared cross-shard transaction. Nothing was written, and
+ * the batch can be retried once that transaction is resolved. A sharded cluster also throws this exception if the keys
+ * of a cross-shard read keep changing.
  *
- * <p>Inside any server, it also signals that a batch which may not wait has met a transaction's lock.
+ * <p>Servers of any kind also use it internally, for a batch that meets a transaction's lock and is not allowed to
+ * wait.
  */
 public final class LockedException extends RefusedException {
     private static final long serialVersionUID = 1L;

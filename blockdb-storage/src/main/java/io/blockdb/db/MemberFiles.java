@@ -203,8 +203,8 @@ public final class MemberFiles {
                 DISK.move(DataDirectory.raftIn(root), DataDirectory.raftIn(stagingDirectory));
             }
             DISK.createDirectories(DataDirectory.raftIn(root));
-            // The member marker prevents standalone writes to both directories. If it is empty, recovery fills in the
-            // id.
+            // Mark both directories as a member's, which prevents standalone writes to them. If the marker file is
+            // empty, recovery fills in the id.
             Path memberMarker = DataDirectory.memberMarkIn(stagingDirectory);
             byte[] id = read(memberMarker);
             AtomicOutputFile.writeDurably(memberMarker, id);

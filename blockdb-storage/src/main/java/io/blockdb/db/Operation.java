@@ -424,9 +424,9 @@ public sealed interface Operation {
     record SetIdentity(String principal, Identity identity) implements Operation {}
 
     /**
-     * Adds a principal, provided that no principal was added or changed since the proposer searched for its single
-     * sign-on identity. Identities are erasable values, which validation must not read. This check is therefore the
-     * only thing that stops two members from adding the same person.
+     * Adds a single sign-on principal, provided that no principal was added or changed since the proposer searched for
+     * the new principal's identity. Validation cannot repeat that search, because identities are erasable values, which
+     * it must not read. This check is therefore the only thing that stops two members from adding the same person.
      *
      * @param entries the number of ledger entries at the time of that search
      */

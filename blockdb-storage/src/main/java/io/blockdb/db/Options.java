@@ -375,8 +375,8 @@ public final class Options implements Cloneable {
     }
 
     /**
-     * Returns the name that a newly created ledger gets in its checkpoints, where the ledger's id is appended to it
-     * (see {@link Origin}). Default: {@code blockdb}.
+     * Returns the name of a newly created ledger. Its checkpoints show this name followed by the ledger's id (see
+     * {@link Origin}). Default: {@code blockdb}.
      */
     public String ledgerName() {
         return ledgerName;
@@ -429,11 +429,12 @@ public final class Options implements Cloneable {
 
     /**
      * Returns the external signer, which keeps the private key outside this process, or null (the default) if there is
-     * none. A new ledger uses the signer's newest key, and {@link BlockDb#rotateKey} switches to it. While a signer is
-     * set, a key file is used only to sign the handover to its successor.
+     * none. A new ledger uses the signer's newest key, and {@link BlockDb#rotateKey} switches an existing ledger to
+     * that key. While a signer is set, a private key in a file is used only during a rotation, to sign the handover to
+     * the new key.
      *
      * <p>While the signer is unavailable, nothing is signed, but reads and writes continue. A read-only database never
-     * calls it.
+     * calls the signer.
      */
     public @Nullable KeyHolder signer() {
         return signer;
@@ -588,8 +589,8 @@ public final class Options implements Cloneable {
     }
 
     /**
-     * Returns the supplier of the reason why background erasure must pause at present. It supplies null while erasure
-     * may run.
+     * Returns the callback that pauses background erasure. The callback returns the reason for the pause, or null while
+     * erasure may run.
      *
      * @hidden
      */
@@ -599,9 +600,9 @@ public final class Options implements Cloneable {
     }
 
     /**
-     * Returns a copy that sets a supplier that pauses background erasure while it returns a non-null reason. Unlike
-     * {@link Retention#pauseWhile}, it takes effect as soon as the database opens. An empty reason denotes a short,
-     * routine pause that health checks do not report.
+     * Returns a copy with a callback that pauses background erasure by returning a non-null reason. Unlike
+     * {@link Retention#pauseWhile}, this option takes effect as soon as the database opens. An empty reason denotes a
+     * short, routine pause that health checks do not report.
      *
      * @hidden
      */

@@ -45,8 +45,8 @@ public record Planned(
     }
 
     /**
-     * Returns the encoded entry, reusing the prepared one if its flag matches. {@code joined} is true if the next entry
-     * belongs to the same batch.
+     * Returns the encoded entry. {@code joined} is true if the next entry belongs to the same batch. The prepared entry
+     * is reused if it was encoded with the same value of {@code joined}.
      */
     public BlockEntry encode(byte[] author, boolean joined) {
         BlockEntry entry = prepared;

@@ -64,8 +64,8 @@ public final class Principals {
     }
 
     /**
-     * A newly created API token. The database stores only a hash of its secret, so {@link TokenText#reveal} on this
-     * result is the only way to obtain it.
+     * A newly created API token. The database stores only a hash of the token's secret, so {@link TokenText#reveal} on
+     * this result is the only way to obtain the secret.
      *
      * @param token the token's metadata
      * @param text the token as clients send it, including the secret
@@ -278,8 +278,9 @@ public final class Principals {
      * Returns the principal for a person who logs in through single sign-on as a member of a
      * {@linkplain #addGroup group}. The first login creates the principal, without grants.
      *
-     * <p>Removing a principal erases its identity, so a removed person cannot be recognised. A token that was issued
-     * before the removal of any single sign-on principal therefore never creates one.
+     * <p>Removing a principal erases its identity, so a removed person cannot be recognised, and could return with an
+     * old token. A token therefore creates no principal if any single sign-on principal was removed after the token was
+     * issued.
      *
      * @param names candidate names for a new principal. The first is used that is valid, does not look like an id, and
      *     is not taken by a principal without single sign-on
@@ -318,9 +319,10 @@ public final class Principals {
     }
 
     /**
-     * Returns whether a single sign-on token was issued before a removal that preceded the creation of this principal.
-     * Such a token may belong to an earlier, removed principal of the same person. Also returns true if the principal
-     * has no single sign-on identity.
+     * Returns whether a single sign-on token may belong to an earlier, removed principal of the same person, rather
+     * than to the principal with the given id. That is the case if any single sign-on principal was removed after the
+     * token was issued, and before the given principal was created. Also returns true if the given principal has no
+     * single sign-on identity.
      *
      * @param issuedAt when the provider issued the token, in microseconds since the Unix epoch
      */
@@ -364,8 +366,9 @@ public final class Principals {
     }
 
     /**
-     * Throws if an active single sign-on principal has this name. The ledger's own validation cannot check that,
-     * because such names are erasable values, and it compares only the names in {@code _principals}.
+     * Throws if an active single sign-on principal has this name. The ledger's own validation cannot check that: it
+     * compares only the names in {@code _principals}, and single sign-on names are stored as erasable credentials
+     * instead.
      */
     private void requireNoSignOnNamed(String name) throws IOException {
         Principal other = named(name);

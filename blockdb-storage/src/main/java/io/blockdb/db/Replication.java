@@ -80,7 +80,9 @@ public interface Replication {
      */
     default void requireLevel(int level) {}
 
-    /** Returns whether all members support a feature version. While one does not, this returns without waiting. */
+    /**
+     * Returns whether all members support a feature version. If a member does not, this returns false without waiting.
+     */
     default boolean allKnow(int level) {
         return true;
     }

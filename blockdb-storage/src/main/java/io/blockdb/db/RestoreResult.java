@@ -43,8 +43,8 @@ public record RestoreResult(
     }
 
     /**
-     * Returns whether the restored database is read-only. It is if its ledgers may differ from the originals, because a
-     * write would then fork them.
+     * Returns whether the restored database is read-only. That is the case if the restored ledgers may differ from the
+     * originals, because a write would then create a fork.
      */
     public boolean isReadOnly() {
         return report.blocksLeftOut() > 0 || lostValues > 0 || !missingKeys.isEmpty();

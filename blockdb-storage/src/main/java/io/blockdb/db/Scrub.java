@@ -4,9 +4,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The results of background verification (scrubbing) since the database was opened. A round verifies the whole
- * database, and may resume one that began before the opening. A round reports corruption within minutes of finding it,
- * without waiting for its end.
+ * The results of background verification (scrubbing) since the database was opened. A <i>round</i> is one pass over the
+ * whole database, and may have begun before the database was last opened. Corruption is reported within minutes of
+ * being found, even if the round has not ended.
  *
  * @param rounds the number of completed rounds
  * @param finishedAt when the last round completed, or when the current round last reported corruption, in microseconds

@@ -67,8 +67,9 @@ public final class ShardBackups implements BackupSource, BackupShard {
     }
 
     /**
-     * Adds the backup to this directory's list of known backups, dated with the newest block timestamp of any shard.
-     * The other shards compare their block timestamps with that date, and their clocks may be ahead of the local one.
+     * Adds the backup to this directory's list of known backups. The backup is dated with the newest block timestamp of
+     * any shard, not with the local clock. The other shards compare their block timestamps with that date, and their
+     * clocks may be ahead of the local one.
      */
     private void recordCut(Path target) throws IOException {
         FileSystem files = options.environment().fileSystem();

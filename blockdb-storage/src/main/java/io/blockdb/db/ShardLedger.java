@@ -46,8 +46,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The operations that two-phase commit and cross-shard reads need from a single shard's ledger. The cluster's
- * coordinator calls them, and this class accesses no other ledger. Only an erasure waits for a prepared part's locks;
- * other conflicting writes fail with {@link LockedException}.
+ * coordinator calls them, and this class accesses no other ledger.
+ *
+ * <p>A <i>part</i> is one shard's share of a cross-shard transaction, and locks its keys while it is prepared. Only an
+ * erasure waits for those locks; other conflicting writes fail with {@link LockedException}.
  *
  * <p>Threading: thread-safe.
  *
@@ -59,8 +61,8 @@ public final class ShardLedger {
     public static final int HIGHEST_LEVEL = FeatureVersionTable.LEVEL;
 
     /**
-     * How often an erasure is attempted while a prepared part locks its key. With the pauses, the attempts outlast the
-     * time for which a part stays in doubt after its coordinator fails.
+     * The number of attempts at an erasure while a prepared transaction locks its key. With the pauses between them,
+     * the attempts last longer than a transaction stays in doubt after its coordinator fails.
      */
     private static final int ERASE_ATTEMPTS = 500;
 
@@ -78,8 +80,11 @@ public final class ShardLedger {
     private volatile BatchEnd lastBatchEnd = new BatchEnd(0, -1, null);
 
     /**
-     * The sequences from one entry to the last entry of its batch, both inclusive, and the id of the transaction whose
-     * outcome that batch records, or null.
+     * A cached result of {@link #batchEnd}.
+     *
+     * @param from the sequence of the entry that was looked up
+     * @param last the sequence of the last entry in the same batch
+     * @param transaction the id of the transaction whose outcome that batch records, or null
      */
     private record BatchEnd(long from, long last, @Nullable String transaction) {}
 
@@ -143,8 +148,8 @@ public final class ShardLedger {
     }
 
     /**
-     * Reports whether a standalone server authenticates its writers. From then on, a change of that setting is recorded
-     * as a recording gap.
+     * Tells this ledger whether its standalone server authenticates writers. From then on, a change of that setting is
+     * recorded as a recording gap.
      */
     public void reportAuthentication(boolean isOn) {
         breaks().watch(() -> breaks().accessOf(isOn));
@@ -160,8 +165,8 @@ public final class ShardLedger {
     }
 
     /**
-     * Returns the schema changes (definitions) without any that disables state proofs for a table that never had them.
-     * Such a no-op must not raise the feature version.
+     * Filters a list of schema changes (definitions): drops each change that would disable state proofs for a table
+     * that never had them. Such a no-op must not raise the feature version.
      */
     public List<Operation> needed(List<Operation> definitions) throws IOException {
         return writePath.needed(definitions);
@@ -186,8 +191,8 @@ public final class ShardLedger {
     }
 
     /**
-     * Creates a table in the database whose first ledger this is, or reconciles an existing table as
-     * {@code Store.createTable} describes. The changes are planned from this ledger, and committed through
+     * Creates a table in the whole database, or reconciles an existing table as {@code Store.createTable} describes.
+     * This ledger must be the database's first. The changes are planned from this ledger, and committed through
      * {@code committer}. In a cluster, this replica must be up to date.
      */
     public TableCreation createTable(List<Operation> definitions, DefinitionCommitter committer) throws IOException {
@@ -389,8 +394,9 @@ public final class ShardLedger {
     }
 
     /**
-     * Commits those of the erasures that are not in the ledger yet. The ledger rejects a batch that it already contains
-     * in part, or as part of a larger batch, so this retries without the existing erasures.
+     * Commits those of the erasures that are not in the ledger yet. The ledger rejects a batch if it already has only
+     * some of the batch's erasures, or has them from a larger batch. This method then retries without the existing
+     * erasures.
      */
     private Commit eraseRemaining(List<Operation> erasures, String author) throws IOException {
         try {
@@ -450,8 +456,9 @@ public final class ShardLedger {
     }
 
     /**
-     * Returns the dependencies on other ledgers of the blocks from the one that contains sequence {@code from} to the
-     * end of a snapshot. For each block and other ledger, only the newest required entry is listed.
+     * Returns the entries of other ledgers on which a range of this ledger's blocks depends. The range begins with the
+     * block that contains sequence {@code from}, and ends with the snapshot {@code to}. For each block and other
+     * ledger, only the newest required entry is listed.
      */
     public List<Dependency> dependencies(long from, Snapshot to) throws IOException {
         List<Dependency> found = new ArrayList<>();

@@ -19,8 +19,8 @@ import java.util.Arrays;
  */
 public record TableSize(long entries, boolean estimated) {
     /**
-     * The largest number of a table's entries that is counted exactly in an SSTable that it shares with other tables.
-     * Above this, the estimate is used.
+     * The limit for counting a table's entries exactly in an SSTable that also holds other tables. If the table has
+     * more entries there, their number is estimated.
      */
     private static final long COUNTED_MAX = 10_000;
 

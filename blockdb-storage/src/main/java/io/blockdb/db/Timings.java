@@ -8,13 +8,13 @@ import java.util.concurrent.atomic.AtomicLongArray;
 /**
  * Latency histograms for writes, reads and background tasks. Create an instance, pass it to
  * {@link Options#withTimings}, and read it at any time. An instance can be reused for the next database that is opened,
- * and then keeps accumulating. Without one, nothing is measured.
+ * and then keeps accumulating. A database without an instance measures nothing.
  *
  * <p>Recording a duration takes one clock read and two atomic additions, and allocates nothing. A put reads the clock
  * nine times, which takes 0.25 µs, or an eighth of an unsynced put. The measurements never affect the engine's
  * behaviour.
  *
- * <p>Threading: thread-safe. A histogram that is read during a concurrent recording may not include it.
+ * <p>Threading: thread-safe. A histogram may not include a duration that is being recorded while the histogram is read.
  */
 public final class Timings {
     /** The operations, and the stages of a write, that have their own histogram. */

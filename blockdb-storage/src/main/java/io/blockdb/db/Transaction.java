@@ -133,9 +133,9 @@ public final class Transaction implements AutoCloseable {
     }
 
     /**
-     * Declares whether the author will verify the commit with receipts. Verification needs the preceding entry to prove
-     * where the batch begins. {@link #commitAsync} therefore ensures that the batch follows no other author's entry in
-     * its block.
+     * Declares whether the author will verify the commit with receipts. To prove where the batch begins, the author
+     * needs the preceding entry of the same block, but may not be allowed to read another author's entry.
+     * {@link #commitAsync} therefore ensures that the batch follows no other author's entry in its block.
      *
      * @hidden
      */
@@ -156,8 +156,8 @@ public final class Transaction implements AutoCloseable {
     }
 
     /**
-     * Acquires locks on keys and ranges before the first read, and then takes a new snapshot, so that reads see all
-     * earlier writes to them.
+     * Acquires locks on keys and ranges before the first read. Then takes a new snapshot, so that reads see all earlier
+     * writes to the locked keys.
      */
     void lock(Map<LockTarget, LockMode> targets) {
         targets.forEach((target, mode) -> {
@@ -207,9 +207,10 @@ public final class Transaction implements AutoCloseable {
     }
 
     /**
-     * Requests an exclusive lock on a key that is about to be committed. Returns null if there is no need to wait. If
-     * this transaction holds cluster-wide locks, others may be waiting for it on another member. It must then wait
-     * cluster-wide too, or no member could detect a deadlock between them.
+     * Requests an exclusive lock on a key that is about to be committed. Returns null if there is no need to wait.
+     *
+     * <p>If this transaction holds cluster-wide locks, other transactions may be waiting for it on another member. This
+     * transaction must then wait cluster-wide too, or no member could detect a deadlock that involves it.
      */
     private @Nullable CompletableFuture<Void> lockForCommit(LockTarget key) {
         if (holdsLock(key, LockMode.EXCLUSIVE)) {

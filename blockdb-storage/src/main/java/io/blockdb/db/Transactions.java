@@ -140,8 +140,8 @@ public final class Transactions {
 
     /**
      * Returns the recorded outcome of a transaction that was begun with an id. Returns null if there is none, for
-     * example because the transaction wrote nothing or has not ended. Its commit may still be in flight in that case,
-     * so call {@link #abort} for a definite result.
+     * example because the transaction wrote nothing or has not ended. After null, the transaction's commit may still be
+     * in flight, so call {@link #abort} for a definite result.
      */
     public @Nullable TransactionOutcome outcome(String id) throws IOException {
         Revision revision = snapshots.get().find(SystemTables.TRANSACTIONS, TransactionsTable.key(id));
@@ -215,8 +215,8 @@ public final class Transactions {
     }
 
     /**
-     * Runs a function in a transaction and commits it, with retries after a conflict or deadlock. Every attempt keeps
-     * the first attempt's age, so a retry does not become the youngest transaction, which is the victim of a deadlock.
+     * Runs a function in a transaction and commits it, with retries after a conflict or deadlock. A deadlock aborts the
+     * youngest transaction, so every attempt keeps the first attempt's age, to avoid being aborted again and again.
      */
     <T extends @Nullable Object, E extends Exception> T run(TransactionBody<T, E> body) throws IOException, E {
         Transaction outer = RUNNING.get();

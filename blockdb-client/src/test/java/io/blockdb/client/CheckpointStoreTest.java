@@ -68,7 +68,7 @@ class CheckpointStoreTest {
     }
 
     @Test
-    void aRestOfAWriteThatWasCutOffDoesNotMatter() throws IOException {
+    void aLeftoverTemporaryFileIsIgnored() throws IOException {
         CheckpointStore store = CheckpointStore.inFile(temp.resolve("checkpoint"));
         store.replace(null, checkpoint(1));
         Files.writeString(temp.resolve("checkpoint.17.part"), "half a no".repeat(1000));

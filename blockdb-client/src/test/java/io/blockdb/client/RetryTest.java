@@ -70,7 +70,7 @@ class RetryTest {
     }
 
     @Test
-    void aWriteOnceTableNeedsNoKey() throws Exception {
+    void aPutToAWriteOnceTableIsRetriedWithoutAnIdempotencyKey() throws Exception {
         answering(CUT, CUT, Reply.json(200, COMMIT + ",\"existing\":true}"));
         assertTrue(client.put(Key.of("k"), "v").existing());
         assertEquals(3, front.count("POST", "/api/v1/put"));
@@ -98,7 +98,7 @@ class RetryTest {
     }
 
     @Test
-    void whatExpiresIsRepeatedUnderAKeyAndAKeyThatIsGivenIsTaken() throws Exception {
+    void aPutWithATtlGetsAnIdempotencyKeyAndAGivenKeyIsUsed() throws Exception {
         String results = ",\"results\":[{\"operation\":0,\"success\":true,\"sequence_number\":7}]}";
         answering(Reply.json(201, COMMIT + results));
         client.write(new Batch().put(Key.of("t", "k"), new byte[] {1}, Duration.ofSeconds(3)));
@@ -132,7 +132,7 @@ class RetryTest {
     }
 
     @Test
-    void aTableThatMayBecomeVersionedGetsAKey() throws Exception {
+    void aPutToATableOfUnknownPolicyGetsAnIdempotencyKey() throws Exception {
         front = Front.alone((request, self) ->
                 request.path().equals("/api/v1/tables") ? Reply.problem(403, "Forbidden", "") : committed());
         client = builder(front.url()).build();
@@ -165,7 +165,7 @@ class RetryTest {
     }
 
     @Test
-    void whoHasToWaitTooLongIsToldAtOnce() throws Exception {
+    void aTooLongRetryAfterFailsImmediately() throws Exception {
         answering(BUSY.with("Retry-After", "3600"));
         RefusedException refused = assertThrows(RefusedException.class, () -> client.put(Key.of("k"), "v"));
         assertEquals(Duration.ofHours(1), refused.retryAfter());
@@ -222,7 +222,7 @@ class RetryTest {
     }
 
     @Test
-    void aDoorThatShutsSaysNothingOfWhatWasDoneBefore() throws Exception {
+    void aRetryRejectedBeforeExecutionLeavesTheOutcomeUnknown() throws Exception {
         for (Reply door : List.of(
                 Reply.problem(401, "Unauthorized", ""),
                 Reply.problem(403, "Forbidden", ""),
@@ -263,7 +263,7 @@ class RetryTest {
     }
 
     @Test
-    void aRefusalUnderAKeyDecidesAlsoWhatWasSentBefore() throws Exception {
+    void aRejectedRetryWithAnIdempotencyKeyIsADefiniteFailure() throws Exception {
         answering(CUT, Reply.problem(404, "NotFound", ""));
         assertEquals(
                 "NotFound",
@@ -272,7 +272,7 @@ class RetryTest {
     }
 
     @Test
-    void aSwitchThatMayHaveArrivedIsNotRepeated() throws Exception {
+    void alterTableIsNotRetriedAfterALostResponse() throws Exception {
         answering(CUT, committed());
         OutcomeUnknownException unknown =
                 assertThrows(OutcomeUnknownException.class, () -> client.alterTable("t", true));
@@ -289,7 +289,7 @@ class RetryTest {
     }
 
     @Test
-    void theServerMayKnowThatItIsNotSafe() throws Exception {
+    void aResponseWithRetrySafeFalseIsNotRetried() throws Exception {
         answering(Reply.problem(504, "Timeout", ",\"retry_safe\":false"), committed());
         assertThrows(OutcomeUnknownException.class, () -> client.put(Key.of("k"), "v"));
         assertEquals(1, front.requests.size());
@@ -297,7 +297,7 @@ class RetryTest {
 
     /** A client without read permission is answered "already exists" even if its own earlier attempt wrote the key. */
     @Test
-    void anExistingKeyAfterALostAnswerIsClearedUp() throws Exception {
+    void aDuplicateKeyAfterALostResponseIsResolvedByReadingTheKey() throws Exception {
         answering(CUT, Reply.problem(409, "DuplicateKey", ""), Reply.problem(403, "Forbidden", ""));
         assertThrows(OutcomeUnknownException.class, () -> client.put(Key.of("k"), "v"));
         close();
@@ -532,7 +532,7 @@ class RetryTest {
     }
 
     @Test
-    void futuresFailWithTheSame() throws Exception {
+    void asyncCallsFailWithTheSameExceptionsAsBlockingCalls() throws Exception {
         answering(Reply.problem(409, "Conflict", ""));
         ExecutionException failed = assertThrows(
                 ExecutionException.class,

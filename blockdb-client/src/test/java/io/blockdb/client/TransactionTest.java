@@ -110,7 +110,7 @@ class TransactionTest {
     }
 
     @Test
-    void oneThatOnlyReadsKeepsItsMoment() {
+    void aReadOnlyTransactionKeepsItsSnapshotAndRejectsWrites() {
         try (Transaction tx = client.beginReadOnly()) {
             client.put(ada, "1");
             assertEquals("100", tx.get(ada).orElseThrow().text());

@@ -122,7 +122,7 @@ class TrustedLedgerTest {
     }
 
     @Test
-    void whatIsOlderIsStale() throws IOException {
+    void aCheckpointOlderThanTheRememberedOneIsRejectedAsStale() throws IOException {
         Checkpoint newer = show(8);
         ledger.newest();
         Checkpoint older = show(5);
@@ -155,7 +155,7 @@ class TrustedLedgerTest {
 
     /** The exception names the keys that signed two histories, and no others. */
     @Test
-    void theSignersOfBothAreConvicted() {
+    void aForkReportsTheKeysThatSignedBothCheckpoints() {
         show(6);
         ledger.newest();
         shown = signed(history(1), 6, ONE, TWO);
@@ -167,7 +167,7 @@ class TrustedLedgerTest {
 
     /** One valid signature convicts its key, even if too few signed or another signature makes the note invalid. */
     @Test
-    void aNoteThatDoesNotHoldConvictsAllTheSame() throws Exception {
+    void aForkIsReportedEvenIfItsCheckpointHasTooFewValidSignatures() throws Exception {
         show(6);
         ledger.newest();
         shown = signed(history(1), 6, ONE);
@@ -181,7 +181,7 @@ class TrustedLedgerTest {
     }
 
     @Test
-    void aStrangersNoteConvictsNobody() {
+    void aCheckpointOfAnUnknownKeyOrLedgerIsUnprovedRatherThanAFork() {
         show(6);
         ledger.newest();
         shown = signed(history(1), 6, STRANGER);
@@ -197,7 +197,7 @@ class TrustedLedgerTest {
      * requested.
      */
     @Test
-    void twoThatBringNewsAtOnce() throws IOException {
+    void concurrentUpdatesOfTheStoreKeepTheNewerCheckpoint() throws IOException {
         show(4);
         ledger.newest();
         Checkpoint theirs = signed(leaves, 9, ONE, TWO);

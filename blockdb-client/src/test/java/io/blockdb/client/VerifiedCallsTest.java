@@ -222,7 +222,7 @@ class VerifiedCallsTest {
     }
 
     @Test
-    void theMomentIsPartOfTheQuestion() {
+    void aPointInTimeReadIsVerifiedAgainstTheRequestedPoint() {
         Key key = Key.of("t", "price");
         ProvedCommit.Place first = verified.put(key, "10").entries().get(0);
         verified.put(key, "99");

@@ -142,7 +142,7 @@ class WatchTest {
     }
 
     @Test
-    void whatIsHeard() throws Exception {
+    void aWatchSendsItsParametersAndDecodesTheEvent() throws Exception {
         script.add(events(": hello\nid: start\n\n", entry(5)));
         try (Watch watch =
                 client.watch(WatchRequest.of("t").withPrefix("a b").from(3).withoutValues())) {
@@ -179,7 +179,7 @@ class WatchTest {
 
     /** A watch that has received no entry yet still knows its position. */
     @Test
-    void thePlaceWhereItBeganIsKept() throws Exception {
+    void aReconnectBeforeTheFirstEventResumesAtTheInitialPosition() throws Exception {
         script.add(events(": BlockDB\nid: e41\n\n"));
         script.add(events(entry(42)));
         try (Watch watch = client.watch(WatchRequest.of(Key.of("t", "k")))) {
@@ -216,7 +216,7 @@ class WatchTest {
     }
 
     @Test
-    void patienceEndsAndBeginsAnew() throws Exception {
+    void reconnectingTimesOutAndTheNextCallTriesAgain() throws Exception {
         script.add(events(entry(1)));
         try (Watch watch = client.watch(WatchRequest.of("t"))) {
             assertEquals(1, watch.next().sequence());
@@ -254,7 +254,7 @@ class WatchTest {
     }
 
     @Test
-    void patienceBeginsWhenTheConnectionIsLost() throws Exception {
+    void theReconnectTimeoutStartsWhenTheConnectionIsLost() throws Exception {
         script.add(events(entry(1)));
         script.add(events(entry(2)));
         try (Watch watch = client.watch(WatchRequest.of("t"))) {
@@ -265,7 +265,7 @@ class WatchTest {
     }
 
     @Test
-    void whoDoesNotWaitIsAnsweredNull() throws Exception {
+    void pollWithAZeroTimeoutReturnsNullIfNoEventIsReady() throws Exception {
         CountDownLatch over = new CountDownLatch(1);
         script.add(exchange -> {
             events(entry(1)).run(exchange);
@@ -283,7 +283,7 @@ class WatchTest {
     /** More events than the queue may hold: reading pauses, and continues as events are taken. */
     @Test
     @Tag("gate")
-    void muchIsHeardInOrder() throws Exception {
+    void manyEventsArriveInOrder() throws Exception {
         String[] many = new String[20_000];
         for (int i = 0; i < many.length; i++) {
             many[i] = entry(i);

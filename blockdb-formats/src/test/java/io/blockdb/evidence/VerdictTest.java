@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 @Tag("gate")
 class VerdictTest extends VerdictFixture {
     @Test
-    void theOrdinaryCasesGetTheTick() throws Exception {
+    void ordinaryEvidenceGetsAProvedVerdict() throws Exception {
         expect("no-change", changes(ReadPoint.NOW), TICK);
         put("a", "1200");
         ReadPoint end = later();
@@ -130,7 +130,7 @@ class VerdictTest extends VerdictFixture {
     }
 
     @Test
-    void aQuietTableReachesTheNewestBlockAndNotTheClock() throws Exception {
+    void theVerdictOfAnIdleTableEndsAtTheNewestBlockAndNotAtTheCurrentTime() throws Exception {
         assertTrue(endWithoutNewTotals("idle-ledger") < closing.micros());
         writeElsewhere();
         later();
@@ -186,7 +186,7 @@ class VerdictTest extends VerdictFixture {
     }
 
     @Test
-    void nothingAfterTheLastProvedBlockGetsTheTick() throws Exception {
+    void aPeriodBeyondTheLastProvedBlockGetsNoProvedVerdict() throws Exception {
         admin = false;
         put("a", "1200");
         db.provedTables().build(PAY, (done, total) -> {});
@@ -237,7 +237,7 @@ class VerdictTest extends VerdictFixture {
     }
 
     @Test
-    void noTickEndsBeforeItsStart() throws Exception {
+    void evidenceThatEndsBeforeItsPeriodStartsGetsNoProvedVerdict() throws Exception {
         long start = closing.micros();
         String early = "OPEN [receipts] [early] [unbroken] [no-checkpoint]";
         expect("no-date", forged(history(), "\"made\":\\d+", "\"made\":0"), early);
@@ -317,7 +317,7 @@ class VerdictTest extends VerdictFixture {
     }
 
     @Test
-    void aRetiredKeyKeepsItsWordAndAStolenOneDoesNot() throws Exception {
+    void signaturesOfARetiredKeyStillCountButNotThoseOfACompromisedKey() throws Exception {
         put("a", "1200");
         String proved = changes(ReadPoint.NOW);
         String signed = without(proved, "totals|state|old_size");

@@ -119,7 +119,7 @@ class AuthorTest {
     }
 
     @Test
-    void substitutesNeverChange() {
+    void theEscapingOfEndUserNamesIsStable() {
         for (String usual : List.of("ann", "CORP\\Zoë O'Brien", "100%", "auth0|7", "😀", "u".repeat(128))) {
             assertEquals(usual, Author.endUserOf(usual));
         }

@@ -264,7 +264,7 @@ class BundleTest {
 
     @Test
     @Tag("gate")
-    void thePageAgrees(@TempDir Path temp) throws Exception {
+    void theJavaScriptCheckerGivesTheSameVerdicts(@TempDir Path temp) throws Exception {
         Path keyFile = Files.write(
                 temp.resolve("keys"), keys.stream().map(VerifierKey::toString).toList());
         List<String> command = new ArrayList<>(

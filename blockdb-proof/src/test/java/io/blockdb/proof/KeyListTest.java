@@ -135,7 +135,7 @@ class KeyListTest {
     }
 
     @Test
-    void aNameCountsOnce() {
+    void twoKeysOfOneSignerCountOnceTowardTheThreshold() {
         KeyList prepared = new KeyList(List.of(current("a", old), current("a", current), current("b", other)));
         assertHas("1 of the given signers", outcome(prepared, 2, signed(ledger, 9, old, current), true));
         assertEquals("valid", outcome(prepared, 2, signed(ledger, 9, old, other), true));

@@ -92,7 +92,7 @@ class ReceiptVectorsTest {
     }
 
     @Test
-    void everyReceiptToBeRefusedIs() throws Throwable {
+    void everyInvalidReceiptOfTheVectorsIsRejected() throws Throwable {
         List<List<String>> signers = List.of(
                 List.of(vectors.objects("ledgers").get(0).objects("keys").get(0).string("verifier_key")));
         for (Vectors refused : vectors.objects("refused_receipts")) {

@@ -54,7 +54,7 @@ class SignedNoteTest {
     }
 
     @Test
-    void onlyAKeyThatSignedBothHistoriesIsConvicted() {
+    void onlyAKeyThatSignedBothSidesOfAForkIsReported() {
         Checkpoint fork = Checkpoint.sign(origin, 1, Hash.ZERO, List.of(SmallLedger.SIGNER, SECOND));
         assertEquals(List.of(ledger.key), verifier.convicted(checkpoint, fork));
         assertEquals(List.of(ledger.key), verifier.convicted(fork, checkpoint));

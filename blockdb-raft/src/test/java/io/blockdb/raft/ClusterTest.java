@@ -133,7 +133,7 @@ class ClusterTest {
     }
 
     @Test
-    void aReadRoundTellsHowFarAMemberMayLag() {
+    void aReadIndexRoundBoundsTheReportedLagOfAFollower() {
         RaftMember member = members.member(members.follower());
         long begin = System.nanoTime();
         member.awaitCurrent().join();

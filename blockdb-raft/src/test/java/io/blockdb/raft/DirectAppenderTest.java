@@ -105,7 +105,7 @@ class DirectAppenderTest {
     }
 
     @Test
-    void aFollowerThatWaitsForNothingGetsFewMessages() throws IOException {
+    void aFollowerWithoutWaitingWritersGetsFewAppendRequests() throws IOException {
         Queue<Long> toWriter = new ConcurrentLinkedQueue<>();
         AtomicInteger toOther = new AtomicInteger();
         onRequest("b", request -> toWriter.add(request.getServerRequest().getCallId()));

@@ -102,7 +102,7 @@ class FaultMonitorTest {
 
     /** A failed write leaves the file empty. */
     @Test
-    void theLogIsPurgedOnlyWhenAFileNamesTheMembers() throws IOException {
+    void purgingTheLogRewritesAnEmptiedRaftConfigurationFile() throws IOException {
         try (Members members = Members.formedWithStableLeader(root)) {
             members.awaitSettled();
             String name = members.follower();

@@ -51,7 +51,7 @@ class HangingDiskTest {
 
     @Test
     @Tag("full")
-    void aLeaderHandsOverSaysWhyAndReturnsWithItsDisk() throws IOException {
+    void aLeaderWithAHangingDiskStepsDownRejectsWritesAndLaterRecovers() throws IOException {
         losesTheLead("a");
     }
 

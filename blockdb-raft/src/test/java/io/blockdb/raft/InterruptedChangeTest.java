@@ -111,7 +111,7 @@ final class InterruptedChangeTest {
     }
 
     @Test
-    void theNewMemberHasTheLongestLogAndAVoterHasNotHeardOfIt() throws IOException {
+    void aLeaderIsElectedAlthoughAVoterDoesNotKnowTheMemberWithTheLongestLog() throws IOException {
         form("a", "b", "c");
         lose((receiver, request) -> receiver.equals("c") && request.getEntriesCount() > 0);
         members.drawPort("d");
@@ -129,7 +129,7 @@ final class InterruptedChangeTest {
     }
 
     @Test
-    void theLeaderReachesOnlyTheMemberThatLeaves() throws IOException {
+    void aLeaderIsElectedAfterARemovalReachedOnlyTheLeavingMember() throws IOException {
         form("a", "b", "c", "d");
         AtomicInteger lost = new AtomicInteger();
         lose((receiver, request) -> !receiver.equals("d")
@@ -143,7 +143,7 @@ final class InterruptedChangeTest {
     }
 
     @Test
-    void theMemberThatLeavesMissesTheLeaderFirst() throws IOException {
+    void aLeaderIsElectedAndTheRemovalCompletesIfTheLeavingMemberTimesOutFirst() throws IOException {
         form("a", "b", "c", "d");
         RaftServer.Division leaving = members.division("d");
         // With c, the leader could commit the change before d hears of it.

@@ -102,7 +102,7 @@ class LostTransactionsTest {
     }
 
     @Test
-    void anOpenPartSurvivesOnlyIfTheCommitHas() throws IOException {
+    void aPreparedPartIsReportedAsSurvivingOnlyIfItsCommitRecordSurvived() throws IOException {
         CommitRecord.Part open = prepare(1, "part-lost");
         CommitRecord.Part lost = new CommitRecord.Part(layout.ledger(2), LOST, 3, open.digest());
         write(0, 1, new Operation.Decide("part-lost", List.of(open, lost)));

@@ -43,7 +43,7 @@ class MemberBreaksTest {
 
     /** Without the private key, the members write no keys, so the break still waits. */
     @Test
-    void theBreakOutlivesTheRestoredServerAndIsWrittenOnce() throws IOException {
+    void theRecordingGapOfARestoreIsWrittenOnceEvenIfTheRestoredMemberIsDown() throws IOException {
         try (BlockDb original = BlockDb.open(root.resolve("original"), Members.OPTIONS)) {
             backUp(original);
         }
@@ -84,7 +84,7 @@ class MemberBreaksTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
-    void aRecoveryIsABreakUnlessAMajorityTakesPart(int survivors) throws IOException {
+    void aRecoveryWithoutAMajorityWritesARecordingGap(int survivors) throws IOException {
         try (Members members = Members.formed(root)) {
             members.awaitSettled();
             List<String> names = List.of("a", "b", "c");

@@ -82,7 +82,7 @@ class MemberChangesTest {
     /** Nobody tells b of its removal, and its election timer does not end. */
     @Test
     @Tag("full")
-    void aRemovedMemberThatNeverMissesTheLeaderFindsOut() throws IOException {
+    void aRemovedMemberDetectsItsRemovalWithoutAnElectionTimeout() throws IOException {
         try (Members members = new Members(root, "a", "b")) {
             RaftMember a = members.start(members.config("a", List.of(), false));
             members.database("a");

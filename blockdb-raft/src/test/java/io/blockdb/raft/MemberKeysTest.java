@@ -119,7 +119,7 @@ final class MemberKeysTest {
     /** Members of release 0.3.0 have retired the known keys for new ones, which nobody can introduce. */
     @Test
     @Tag("full")
-    void keysThatNobodyHasIntroducedCountAsLost() throws Exception {
+    void keysAddedWithoutTheOldKeysSignatureAreReplacedAsLost() throws Exception {
         VerifierKey lost = startWithoutKey();
         for (String name : List.of("b", "a")) {
             SigningKey secret = SigningKey.of(bytes(name.repeat(SigningKey.SEED_LENGTH)));
@@ -155,7 +155,7 @@ final class MemberKeysTest {
 
     @Test
     @Tag("full")
-    void theLastKeyOutlivesItsMemberWhileNobodySigns() throws Exception {
+    void removingAMemberDoesNotRetireTheLastActiveSigningKey() throws Exception {
         members.drawPort("c");
         VerifierKey key = single("a", "c");
         Files.delete(pem("a", key));

@@ -205,7 +205,7 @@ class OneHistoryTest {
     /** The old cluster has proposed the write, and its majority lacks it. It may have been acknowledged or not. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aProposalFromBeforeTheRecoveryCountsOnlyIfTheOldClusterHasNotGoneOn(boolean goesOn) throws IOException {
+    void aWriteInDoubtAtRecoveryWinsOnlyIfTheOldClusterHasNoNewWrites(boolean goesOn) throws IOException {
         leaveWriteOnlyOnC("in doubt", 0);
         splitOff();
         assertArrayEquals(VALUE, members.database("c").get(bytes("in doubt")));
@@ -226,7 +226,7 @@ class OneHistoryTest {
 
     /** The old members do not know the new address, and the new one has been restarted since the recovery. */
     @Test
-    void aMinorityStopsNobodyAndAReturningMajorityStopsBeforeItServes() throws IOException {
+    void aRecoveredClusterIgnoresAnOldMinorityAndStopsAReturningOldMajority() throws IOException {
         awaitListed();
         members.stop("c");
         members.database("a").put(bytes("lost by the recovery"), VALUE);
@@ -257,7 +257,7 @@ class OneHistoryTest {
     }
 
     @Test
-    void afterALongAbsenceAMemberListensBeforeItServes() throws IOException {
+    void afterLongDowntimeAMemberWaitsForNewerGenerationsBeforeServing() throws IOException {
         members.close();
         long begun = System.nanoTime();
         Environment nextWeek =
@@ -320,7 +320,7 @@ class OneHistoryTest {
     /** With more elections behind it, the member has the higher term, and wins the next one. */
     @ParameterizedTest
     @ValueSource(ints = {0, 6})
-    void theOnlyCopyOfWhatAMajorityHasForgottenSaysSoAndCanBeChosen(int elections) throws IOException {
+    void aMemberWithWritesTheMajorityLostStopsAndItsHistoryCanBeChosen(int elections) throws IOException {
         List<String> majority = List.of("a", "b");
         leaveWriteOnlyOnC("forgotten", elections);
         for (String name : majority) {

@@ -85,7 +85,7 @@ final class QuorumSignerTest {
 
     @Test
     @Tag("full")
-    void aRequestCountsOnlyAsAnotherMembersReportOfTheSameRoot(@TempDir Path temp) throws IOException {
+    void aSigningRequestCountsTowardTheQuorumOnlyFromAPeerWithTheSameRoot(@TempDir Path temp) throws IOException {
         try (Members members = new Members(temp, "a", "b")) {
             members.startWith(Members.LONG_ELECTION, "a", "b");
             members.awaitSettled();

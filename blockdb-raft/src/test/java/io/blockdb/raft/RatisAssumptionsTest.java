@@ -104,7 +104,7 @@ class RatisAssumptionsTest {
 
     /** That is how the two appenders take turns: {@code hasConfirmedAll}, {@code fallBackToRatis}, {@code notifyLogAppender}. */
     @Test
-    void aRequestIsPendingFromBeforeItArrivesUntilItsAnswerIsTold() throws IOException {
+    void anAppendRequestStaysPendingUntilItsReplyIsProcessed() throws IOException {
         ratis.holdSyncsOfFollower();
         long index = ratis.append();
         await("the entry arrives", () -> ratis.follower.getRaftLog().getNextIndex() > index);

@@ -76,7 +76,7 @@ final class RatisGroupTest extends GroupContract {
     }
 
     @Test
-    void aFounderWithoutItsListNamesACureThatWorks() throws IOException {
+    void aFounderWithoutAStoredConfigurationAdvisesARecoveryThatWorks() throws IOException {
         Part a = start("a", false);
         a.files().mark(0, Marker.FORMING);
         a.group().form(a.files().self(), 1);

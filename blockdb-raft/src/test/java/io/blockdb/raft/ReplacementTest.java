@@ -201,7 +201,7 @@ final class ReplacementTest {
 
     @Test
     @Tag("full")
-    void aServerThatWasTakenBackCanMoveBeforeItHasCaughtUp() throws IOException {
+    void aReinvitedMemberCanChangeItsAddressBeforeCatchingUp() throws IOException {
         form("a", "b", "c");
         members.makeLeader("a");
         members.member("a").remove("c");
@@ -354,7 +354,7 @@ final class ReplacementTest {
     /** In shard 1, the new id of c displaces two: its own old one, and that of d, whose address it has taken. */
     @Test
     @Tag("full")
-    void aShardGivesUpTwoIdsOneAfterTheOther() throws IOException {
+    void aShardDropsTwoObsoleteMemberIdsInTurn() throws IOException {
         ShardedMember a = formShards(new ShardSettings(2, 5, 0), "a", "b", "c", "d", "e");
         wipeShardsOfC();
         sharded.remove("d").close();

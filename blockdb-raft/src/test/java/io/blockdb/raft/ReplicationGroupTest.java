@@ -121,7 +121,7 @@ final class ReplicationGroupTest {
     }
 
     @Test
-    void nobodyGetsAPartOfAGroupBeforeItHasItsLog() throws Exception {
+    void theRatisDivisionIsNotExposedUntilItHasStarted() throws Exception {
         assertEquals(id, group.id());
         assertNull(group.division());
 

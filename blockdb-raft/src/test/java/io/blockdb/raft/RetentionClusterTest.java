@@ -50,7 +50,7 @@ class RetentionClusterTest {
     }
 
     @Test
-    void itWaitsForAllMembersBindsEachAndGoesOnUnderANewLeader() throws IOException {
+    void retentionNeedsAllMembersUpgradedAppliesOnEachAndSurvivesFailover() throws IOException {
         try (Members members = Members.formed(root)) {
             members.makeLeader("a");
             RaftMember a = members.member("a");

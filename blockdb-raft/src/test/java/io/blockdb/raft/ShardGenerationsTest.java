@@ -74,7 +74,7 @@ class ShardGenerationsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void theOlderOnePausesUntilItsLastShardCanTell(boolean hasWritten, @TempDir Path root) throws IOException {
+    void theOlderGenerationPausesUntilAllShardsAreCompared(boolean hasWritten, @TempDir Path root) throws IOException {
         Members original = new Members(root.resolve("original"), "a");
         Members copy = new Members(root.resolve("copy"), "a");
         start(original).close();

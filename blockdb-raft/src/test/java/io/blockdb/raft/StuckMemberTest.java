@@ -172,7 +172,7 @@ class StuckMemberTest {
     }
 
     @Test
-    void theLeadersLogBeginsJustAfterTheMembersEnds() throws IOException {
+    void aMemberCatchesUpIfTheLeadersLogStartsRightAfterItsOwnEnds() throws IOException {
         members.makeLeader("a");
         members.database("c").put(bytes("before"), bytes("v"));
         members.member("c").group().compactLog();
@@ -186,7 +186,7 @@ class StuckMemberTest {
 
     /** An erasure leaves an empty file of the log, which begins at an index that the others purge meanwhile. */
     @Test
-    void anEmptyLogFileIsOlderThanTheFetchedBlocks() throws IOException {
+    void aMemberCatchesUpIfItsEmptyLogSegmentPredatesTheFetchedBlocks() throws IOException {
         members.makeLeader("a");
         members.database("c").put(bytes("before"), bytes("v"));
         RaftLog log = members.division("c").getRaftLog();

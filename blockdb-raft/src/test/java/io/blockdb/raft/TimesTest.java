@@ -168,7 +168,7 @@ class TimesTest {
     }
 
     @Test
-    void theTimeOnTheWayIsNoDifference() {
+    void networkDelayDoesNotCountAsClockOffset() {
         assertEquals(0, PeerDirectory.offset(100, 105, 110));
         assertEquals(10, PeerDirectory.offset(100, 120, 110));
         assertEquals(-10, PeerDirectory.offset(100, 90, 110));

@@ -93,7 +93,7 @@ class UpgradeTest {
 
     @Test
     @Tag("full")
-    void theChecksWaitForAnOlderMemberAndNotForOneThatIsDown() throws IOException {
+    void staleWriteChecksAreDisabledByAnOlderMemberButNotByAStoppedOne() throws IOException {
         try (Members members = Members.formed(root)) {
             Outdated outdated = Outdated.in(members.database("a"));
             RaftMember a = members.member("a");
@@ -271,7 +271,7 @@ class UpgradeTest {
     }
 
     @Test
-    void theChecksAreOnWithoutOtherMembersAndKeepAnOlderServerOut() throws IOException {
+    void staleWriteChecksAreOnInASingleMemberClusterAndRejectAnOlderServer() throws IOException {
         try (Members members = new Members(root, "a")) {
             members.startAll();
             Outdated.in(members.database("a")).assertRefusedBy(members.database("a"));

@@ -17,7 +17,7 @@ final class AdmissionBatcherTest {
     private final List<Long> calls = new ArrayList<>();
 
     @Test
-    void thoseThatArriveDuringACallShareTheNextAlsoIfItFails() {
+    void requestsArrivingDuringACallAreBatchedIntoTheNextEvenIfItFails() {
         AdmissionBatcher batcher = new AdmissionBatcher(tasks::add, bytes -> {
             calls.add(bytes);
             if (calls.size() == 1) {

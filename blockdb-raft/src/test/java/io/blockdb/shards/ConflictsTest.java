@@ -49,7 +49,7 @@ class ConflictsTest extends WithThreeShards {
     }
 
     @Test
-    void onlyWhoHasReadTheKeyAsErasedCommits() throws IOException {
+    void anErasureConflictsOnlyWithTransactionsThatReadTheKeyBeforeIt() throws IOException {
         ShardTransaction byKey = copying("by-key");
         ShardTransaction byScan = copying("by-scan");
         byKey.find(TABLE, shards.key("1p"));

@@ -141,7 +141,7 @@ class DefinitionAgreementTest extends WithThreeShards {
     }
 
     @Test
-    void shardZeroIsTightenedButOnlyAnAdminLoosensIt() throws IOException {
+    void shardZeroAdoptsStricterDefinitionsButLooserOnesNeedAnAdmin() throws IOException {
         run(ALL_ON);
         run(RELEASE);
         assertSettled(lose(0, HOLD, eraseAfter("20y")), afterDuty(shards.member()));
@@ -252,7 +252,7 @@ class DefinitionAgreementTest extends WithThreeShards {
     }
 
     @Test
-    void aSlowCopyOfAReleaseLeavesTheNextHold() throws IOException {
+    void aDelayedCopyOfAHoldReleaseDoesNotUndoANewerHold() throws IOException {
         run(CREATE, HOLD);
         String held = definitionsIn(0);
         lose(1, RELEASE);
@@ -275,7 +275,7 @@ class DefinitionAgreementTest extends WithThreeShards {
     }
 
     @Test
-    void aCopyIsNoWriteOfAClient() throws IOException {
+    void copyingDefinitionsBetweenShardsDoesNotCountAsAClientWrite() throws IOException {
         lose(1, CREATE, HOLD);
         List<Long> heights = shards.reads.cut().heights();
         assertTrue(afterDuty(shards.member()).isSettled());

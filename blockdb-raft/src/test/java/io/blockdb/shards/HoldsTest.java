@@ -57,7 +57,7 @@ class HoldsTest extends WithThreeShards {
     }
 
     @Test
-    void aHoldThatWasGivenUpIsInNoShard() throws IOException {
+    void anAbortedLegalHoldDoesNotBlockErasure() throws IOException {
         long secret = secret();
         shards.prepare("t", 1, inAllShards(HOLD));
         shards.recover();
@@ -79,7 +79,7 @@ class HoldsTest extends WithThreeShards {
     @Test
     @Tag("full")
     @Timeout(120)
-    void anOldValueGoesWithItsIntention() throws IOException, InterruptedException {
+    void erasureByAgeAlsoErasesThePreparedCopyOfAValue() throws IOException, InterruptedException {
         shards.define(new Operation.AlterTable(TABLE, true), new Operation.SetRetention(TABLE, 0, 1));
         shards.write(shards.batch(TABLE, "Ada", "0a", "1a"));
         shards.recover();

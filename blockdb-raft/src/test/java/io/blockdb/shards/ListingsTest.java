@@ -48,7 +48,7 @@ final class ListingsTest extends WithThreeShards {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Tag("gate")
-    void everyCutKeepsItsContent(boolean indexed) throws IOException {
+    void crossShardSnapshotsKeepTheirScanAndSearchResults(boolean indexed) throws IOException {
         if (indexed) {
             shards.define(new Operation.CreateIndex(TABLE, "by-n", "n", false));
         }
@@ -206,7 +206,7 @@ final class ListingsTest extends WithThreeShards {
     }
 
     @Test
-    void aMemberThatCountsNoGapsListsChangesAndSaysSo() throws IOException {
+    void aFilteredDiffFromAnOlderMemberReportsItsComparedCountAsUnknown() throws IOException {
         ShardReader older = Calls.proxy(ShardReader.class, (proxy, method, arguments) -> {
             if (!method.getName().equals("diff")) {
                 throw new NotServedException("the member does not serve " + method.getName());
@@ -246,7 +246,7 @@ final class ListingsTest extends WithThreeShards {
     }
 
     @Test
-    void aMemberThatDoesNotWarnIsAskedForTheEntriesOfSeveralUsers() throws IOException {
+    void theSeveralUsersWarningIsDerivedByAnExtraQueryToAnOlderMember() throws IOException {
         commit("t", new WriteBatch().onBehalfOf("several users", null).put(TABLE, bytes("k"), bytes("v")));
         RecordChange change = shards.reads
                 .diff(null, new DatedCut(shards.reads.cut(), 0), DiffQuery.of(TABLE), warning -> {})

@@ -106,7 +106,7 @@ final class MistakesTest extends WithThreeShards {
     }
 
     @Test
-    void aHomeThatKnowsNothingYetHasNotAborted() throws IOException {
+    void aReadOfAnUndecidedTransactionDoesNotAbortIt() throws IOException {
         shards.over((call, delivery) -> {
                     if (call.equals("decide 0")) {
                         assertEquals("-", shards.read(null, "1a"));
@@ -208,7 +208,7 @@ final class MistakesTest extends WithThreeShards {
 
     @Test
     @Tag("gate")
-    void noCutShowsHalfATransactionThoughOneCommitsBeforeEachQuestion() throws IOException {
+    void aCrossShardSnapshotIsAtomicDespiteCommitsBetweenItsCalls() throws IOException {
         AtomicInteger number = new AtomicInteger();
         for (String[] keys : List.of(new String[] {"0a", "1a", "2a"}, new String[] {"2a", "1a", "0a"})) {
             int before = number.get();

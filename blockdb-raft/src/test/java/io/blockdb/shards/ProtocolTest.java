@@ -110,7 +110,7 @@ final class ProtocolTest extends WithThreeShards {
     }
 
     @Test
-    void aRefusalOfTheHomeIsRecordedThere() throws IOException {
+    void aConflictAtTheHomeShardRecordsAnAbortThere() throws IOException {
         PartitionedBatch partitioned = shards.puts("new", "0a", "1a");
         partitioned.expect(new Condition.Unchanged(TABLE, shards.key("0a"), 1));
         assertThrows(ConflictException.class, () -> shards.coordinator.commit("t", 1, partitioned));
@@ -119,7 +119,7 @@ final class ProtocolTest extends WithThreeShards {
     }
 
     @Test
-    void aWriteOncePutThatIsThereCountsAsARead() throws IOException {
+    void repeatingAStoredWriteOncePutPreparesAReadOnlyPart() throws IOException {
         shards.write(shards.batch(PEOPLE, "same", "1a"));
         ShardTransaction transaction = shards.begin("t");
         transaction.put(PEOPLE, shards.key(PEOPLE, "1a"), bytes("same"), 0);
@@ -155,7 +155,7 @@ final class ProtocolTest extends WithThreeShards {
     }
 
     @Test
-    void aCoordinatorThatNeverSentACommitGivesUpAlone() throws IOException {
+    void aFailedPrepareAbortsWithoutContactingTheHomeShard() throws IOException {
         List<String> calls = new ArrayList<>();
         TwoPhaseCoordinator coordinator = shards.over((call, delivery) -> {
             calls.add(call);
@@ -240,7 +240,7 @@ final class ProtocolTest extends WithThreeShards {
     }
 
     @Test
-    void theYoungerGivesWayAndTheOlderWaits() throws Exception {
+    void onALockConflictTheYoungerTransactionAbortsAndTheOlderWaits() throws Exception {
         shards.prepare("holder", 5, shards.puts("held", "0a", "1a", "1b"));
         refused(Reason.LOCKED, () -> shards.coordinator.commit("younger", 6, shards.puts("younger", "2a", "1a")));
         refused(Reason.LOCKED, () -> shards.coordinator.commit("at-home", 6, shards.puts("younger", "1a", "2a")));
@@ -266,7 +266,7 @@ final class ProtocolTest extends WithThreeShards {
     }
 
     @Test
-    void aReadAsksTheHomeOfAPartInItsWay() throws IOException {
+    void aReadResolvesAPreparedWriteByAskingItsHomeShard() throws IOException {
         shards.prepare("undecided", 1, shards.puts("maybe", "0a", "1a"));
         shards.decide("committed", shards.puts("sure", "0b", "1b"));
         assertEquals("- sure", shards.read(null, "1a", "1b"));
@@ -293,7 +293,7 @@ final class ProtocolTest extends WithThreeShards {
     }
 
     @Test
-    void aCutCountsAnOpenPartByItsDecisionAndNeverChanges() throws IOException {
+    void aCrossShardSnapshotShowsPreparedWritesOnlyIfDecidedAndNeverChanges() throws IOException {
         List<Cut> cuts = new ArrayList<>();
         shards.over((call, delivery) -> {
                     cuts.add(shards.reads.cut());
@@ -338,7 +338,7 @@ final class ProtocolTest extends WithThreeShards {
     }
 
     @Test
-    void anErasedOrAbortedValueLeavesNoIntention() throws IOException {
+    void anErasedOrAbortedValueLeavesNoPreparedCopyOnDisk() throws IOException {
         shards.define(new Operation.CreateTable(PEOPLE, TablePolicy.VERSIONED, true));
         shards.prepare(
                 "t",
@@ -359,7 +359,7 @@ final class ProtocolTest extends WithThreeShards {
     }
 
     @Test
-    void aBackupWithOnlyTheIntentionHasACopyOfTheValue() throws IOException {
+    void aBackupWithOnlyThePreparedWriteIsListedAsACopyOfTheValue() throws IOException {
         shards.decide("t", shards.puts("value", "0a", "1a"));
         BlockDb ledger = shards.ledger(1);
         ledger.shardBackups()

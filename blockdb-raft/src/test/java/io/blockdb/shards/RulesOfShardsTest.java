@@ -27,7 +27,7 @@ class RulesOfShardsTest extends WithThreeShards {
     }
 
     @Test
-    void aShardThatHasOnlyPreparedTheChangeLetsNothingPass() throws IOException {
+    void aCommittedConstraintIsEnforcedByAShardThatHasOnlyPreparedIt() throws IOException {
         shards.define(new Operation.SetImplicitTables(true));
         shards.decide("rule", inAllShards(RULE));
         refused(Reason.RULE_VIOLATED, () -> shards.write(shards.batch(TABLE, BAD, "1a")));

@@ -159,7 +159,7 @@ final class SharedStepsTest extends WithThreeShards {
     }
 
     @Test
-    void aDecisionPassesPreparesThatWait() throws Exception {
+    void aCommitDecisionIsNotQueuedBehindADelayedPrepare() throws Exception {
         var delayed = start(shards.puts("new", "2a", "0a"));
         Runnable slowCall = tasks.remove();
         var others = start(1, "new");
@@ -173,7 +173,7 @@ final class SharedStepsTest extends WithThreeShards {
     @ParameterizedTest
     @ValueSource(strings = {"unknown call", "late call", "lost answer", "repeated call", "unknown outcomes"})
     @Tag("gate")
-    void eachTransactionIsWrittenOnceAfter(String fault) throws Exception {
+    void eachTransactionIsWrittenOnceDespiteANetworkFault(String fault) throws Exception {
         List<Callable<Object>> late = new ArrayList<>();
         network = (call, delivery) -> {
             if (!call.startsWith("steps")) {

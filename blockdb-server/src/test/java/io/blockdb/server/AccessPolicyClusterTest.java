@@ -36,7 +36,7 @@ final class AccessPolicyClusterTest {
     private static final String WHO = "/api/v1/auth/whoami";
 
     @Test
-    void aCarelessMemberDoesNotOpenTheCluster(@TempDir Path temp) throws Exception {
+    void aMemberWithWeakerAuthSettingsEnforcesThoseOfTheMajority(@TempDir Path temp) throws Exception {
         try (RecordedReads reads = new RecordedReads("payments");
                 Machines cluster = new Machines(temp, 1, false)) {
             cluster.form();

@@ -219,7 +219,7 @@ class CloneTest {
     }
 
     @Test
-    void aForkThatTheLastReleaseRefusedStarts() throws Exception {
+    void aHarmlessForkStartsDespiteARefusalStoredByThePreviousRelease() throws Exception {
         fork(false);
         machine.close();
         Files.deleteIfExists(conflictFile());
@@ -234,7 +234,7 @@ class CloneTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
-    void aRefusalLastsUntilItsCauseIsGone(int shards) throws Exception {
+    void startupFailsUntilTheBackupMatchesTheDatabaseAgain(int shards) throws Exception {
         settings.put("cluster.shards", Integer.toString(shards));
         start();
         fill();
@@ -282,7 +282,7 @@ class CloneTest {
     }
 
     @Test
-    void aDiskThatComesLateIsContinued() throws Exception {
+    void theBackupContinuesOnADiskThatIsMountedLate() throws Exception {
         start();
         fill();
         machine.close();

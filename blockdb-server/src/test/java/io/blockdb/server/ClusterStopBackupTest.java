@@ -100,7 +100,7 @@ class ClusterStopBackupTest {
     @ParameterizedTest
     @CsvSource({"1, false", "3, true", "3, false"})
     @Tag("full")
-    void alsoWithShardsAndInTheOtherOrder(int shards, boolean leaderLast) throws Exception {
+    void theLastMemberUploadsWithShardsAndInEitherStopOrder(int shards, boolean leaderLast) throws Exception {
         stopWhileTheLastMemberWrites(shards, leaderLast);
     }
 

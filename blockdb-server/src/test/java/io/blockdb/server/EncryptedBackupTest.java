@@ -90,7 +90,7 @@ class EncryptedBackupTest {
 
     @ParameterizedTest
     @CsvSource({"1,true", "1,false", "2,true", "2,false"})
-    void aRestoredDatabaseRemembers(int shards, boolean fromCopy) throws Exception {
+    void aRestoredDatabaseStillRequiresEncryption(int shards, boolean fromCopy) throws Exception {
         settings.put("cluster.shards", Integer.toString(shards));
         start("encrypted", true);
         awaitUpload("encrypted");
@@ -116,7 +116,7 @@ class EncryptedBackupTest {
     }
 
     @Test
-    void aKeyCountsEvenIfItsBucketNeverAnswered() throws Exception {
+    void encryptionStaysRequiredEvenIfTheBucketWasNeverReached() throws Exception {
         Files.writeString(root.resolve("encrypted"), "a file is in the way");
         start("encrypted", true);
         Machines.awaitCause(machine, "the continuous backup fails");
@@ -124,7 +124,7 @@ class EncryptedBackupTest {
     }
 
     @Test
-    void theThreeLinesOfAnOlderReleaseCount() throws Exception {
+    void encryptionStaysRequiredWithAWriterFileOfAnOlderRelease() throws Exception {
         start("encrypted", true);
         awaitUpload("encrypted");
         machine.close();

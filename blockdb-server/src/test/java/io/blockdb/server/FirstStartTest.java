@@ -267,7 +267,7 @@ class FirstStartTest {
     }
 
     @Test
-    void writesBeforeTheStartDoNotHideIt() throws Exception {
+    void offlineWritesDoNotHideThatARestoredCopyDivergesFromItsBackup() throws Exception {
         start();
         copyAndErase();
         restoreTheCopy();
@@ -402,7 +402,7 @@ class FirstStartTest {
     }
 
     @Test
-    void thePastAndADetachedCopyAreServed() throws Exception {
+    void aPointInTimeRestoreAndADetachedCopyMayStart() throws Exception {
         start();
         copyAndErase();
         restoreTheBucket(1L);

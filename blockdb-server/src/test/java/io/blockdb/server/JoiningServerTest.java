@@ -29,7 +29,7 @@ class JoiningServerTest {
     Path root;
 
     @Test
-    void itReplacesThatMemberOnlyAfterAnotherStartAndNamesItsKey() throws Exception {
+    void aServerWithAMembersNameReplacesItOnlyAfterARestartAndLogsItsNewKey() throws Exception {
         List<String> logged = new CopyOnWriteArrayList<>();
         AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
             @Override

@@ -49,7 +49,7 @@ class BlockShareTest {
     }
 
     @Test
-    void theTightestLimitCounts() throws IOException {
+    void theShareOfABlockThatABatchTakesFollowsTheTightestLimit() throws IOException {
         Options options = EngineFixture.options(new MemoryFileSystem()).withBlockchainBatchSize(200);
         BlockDb.open(EngineFixture.ROOT, options).close();
         try (BlockDb db = BlockDb.openMember(EngineFixture.ROOT, options, new Refusing())) {

@@ -116,7 +116,7 @@ class ConditionsTest {
     }
 
     @Test
-    void anErasureChangesItsKeyWhichIsStillThere() throws IOException {
+    void anErasureAdvancesTheKeysSequenceButDoesNotMakeItAbsent() throws IOException {
         long secret = secret();
         long erasure = engine.commits(new Ask().erase(secret)).sequence();
 
@@ -130,7 +130,7 @@ class ConditionsTest {
     }
 
     @Test
-    void anErasureCountsInItsOwnBlock() throws IOException {
+    void anErasureFailsConditionsLaterInTheSameBlock() throws IOException {
         long secret = secret();
         Applied applied = engine.apply(
                 new Ask().erase(secret),
@@ -153,7 +153,7 @@ class ConditionsTest {
     }
 
     @Test
-    void theFormerRulesSeeNeitherErasuresNorRights() throws IOException {
+    void legacyConditionsIgnoreErasuresAndCannotReferToPrincipals() throws IOException {
         long secret = secret();
         long erasure = engine.commits(new Ask().erase(secret)).sequence();
 

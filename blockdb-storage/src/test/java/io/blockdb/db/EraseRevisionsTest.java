@@ -104,7 +104,7 @@ class EraseRevisionsTest {
     }
 
     @Test
-    void olderKeepsTheNewestAndAllLeavesNothing() throws IOException {
+    void scopeOlderKeepsTheNewestRevisionAndScopeAllErasesIt() throws IOException {
         db.put(PEOPLE, bytes("ad"), bytes("before"));
         db.put(PEOPLE, bytes("adam"), bytes("after"));
         List<Long> sequences = write(250);
@@ -214,7 +214,7 @@ class EraseRevisionsTest {
     }
 
     @Test
-    void anotherErasureMeanwhileIsNoObstacle() throws IOException {
+    void aConcurrentErasureOfSomeRevisionsDoesNotFailTheCall() throws IOException {
         write(250);
         assertCounts(250, 0, interrupted(batch -> db.erase(PEOPLE, ADA, batch.get(5), "other", "")));
         write(250);
@@ -222,7 +222,7 @@ class EraseRevisionsTest {
     }
 
     @Test
-    void aHoldMeanwhileStopsTheRestAndSaysSo() throws IOException {
+    void aConcurrentLegalHoldStopsTheErasureAndReportsItsProgress() throws IOException {
         write(250);
         RefusedException refused = assertThrows(
                 RefusedException.class,

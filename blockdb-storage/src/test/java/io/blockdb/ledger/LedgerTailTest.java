@@ -93,7 +93,7 @@ class LedgerTailTest extends LedgerTail {
     }
 
     @Test
-    void onlyALastBlockWithoutEvidenceIsUndecidable() throws IOException {
+    void aCorruptLastBlockIsTreatedAsTornIfNothingShowsItWasSynced() throws IOException {
         write(0, 1);
         fileSystem.corrupt(FIRST, offsetOf(0) + 150, 1);
         expectTorn(0, 2);
@@ -170,7 +170,7 @@ class LedgerTailTest extends LedgerTail {
 
     @Test
     @Tag("gate")
-    void everythingIsEvidenceAfterACleanClose() throws IOException {
+    void afterACleanCloseAnyTruncationOrCorruptionIsDamageAndNotATornWrite() throws IOException {
         write(2, 0);
         fixture.open(fileSystem, 1 << 20).close();
         byte[] content = fileSystem.content(FIRST);

@@ -38,7 +38,7 @@ class LedgerTest {
     }
 
     @Test
-    void anUnbornLedgerHasNoHeadAndLeavesNoFile() throws IOException {
+    void anEmptyLedgerHasNoHeadAndCreatesNoFile() throws IOException {
         try (Ledger ledger = fixture.open(fileSystem, 4096)) {
             assertNull(ledger.head());
             assertEquals(0, ledger.fileStats().segments());

@@ -138,7 +138,7 @@ final class DeadlockTest {
 
     /** The range waits for the lock that its owner's rival holds, so that rival need not wait for the range. */
     @Test
-    void nobodyWaitsForSomebodyWhoWaitsForHim() {
+    void aRequestOvertakesAWaiterThatIsBlockedByTheSameTransaction() {
         lock(old, "b", EXCLUSIVE);
         LockWait all = range(young, "a", "z", EXCLUSIVE);
         assertTrue(granted(lock(old, "c", EXCLUSIVE)));
@@ -151,7 +151,7 @@ final class DeadlockTest {
 
     /** The circle old, young, middle contains no lock that young holds and old needs: young only came later. */
     @Test
-    void somebodyInTheMiddleOfTheCircleGoesAhead() {
+    void aWaitCycleIsResolvedByReorderingTheQueueWithoutAnAbort() {
         lock(old, "a", SHARED);
         lock(young, "b", EXCLUSIVE);
         LockWait middles = lock(middle, "a", EXCLUSIVE);

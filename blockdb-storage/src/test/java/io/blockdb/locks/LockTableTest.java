@@ -226,7 +226,7 @@ final class LockTableTest {
     }
 
     @Test
-    void aPlainWriteIsToldBeforeThoseBehindIt() {
+    void aNonTransactionalWriteIsNotifiedBeforeLaterWaiters() {
         lock(ann, "a", EXCLUSIVE);
         List<String> told = new ArrayList<>();
         LockWait write = write("a", "b");

@@ -79,7 +79,7 @@ final class BreakReaderTest {
     }
 
     @Test
-    void aWaitingLossConcernsOnlyItsOwnTime() throws IOException {
+    void aPendingRestoreGapIsReportedOnlyForPeriodsThatOverlapIt() throws IOException {
         assertEquals(new Recording(Source.DIRECT, 0, 0, List.of()), whole());
         db.shard().breaks().add(List.of(new Break(Break.Kind.RESTORED, 1, ago(30), ago(20), "", "", "")));
         assertEquals(List.of(Kind.RESTORED), since(21));
@@ -131,7 +131,7 @@ final class BreakReaderTest {
     }
 
     @Test
-    void aTableInDoubtHasReachedOnlyTheBeginningOfItsDoubt() throws IOException {
+    void theWatermarkOfATableInDoubtStopsWhereTheDoubtBegan() throws IOException {
         follow(0);
         put(POSITIONS, "position", "{'reached':" + ago(0) + ",'doubts':1}");
         assertEquals(ago(0), whole().reached());
@@ -216,7 +216,7 @@ final class BreakReaderTest {
     }
 
     @Test
-    void gapsWithOneStartAreOneAndNoOtherKeyHidesThem() throws IOException {
+    void gapsWithTheSameStartAreMergedAndAMalformedKeyHidesNone() throws IOException {
         relayed("table/public.bills/7+rows", 90);
         relayed("reached/7/1", 1);
         period("compared/", 85, 80);
@@ -258,7 +258,7 @@ final class BreakReaderTest {
     }
 
     @Test
-    void aRelayVouchesOnlyForItsOwnSource() throws IOException {
+    void aRelaysWatermarkAppliesOnlyToTablesOfItsOwnSource() throws IOException {
         put(Bookkeeping.TABLE_OF_RELAY, "table/public.bills/one", "{'micros':" + ago(90) + "}");
         put(Bookkeeping.TABLE_OF_RELAY, "reached/other/1", "{'micros':" + ago(0) + "}");
         assertEquals(List.of(Kind.UNCONFIRMED), since(60));

@@ -136,7 +136,7 @@ class AuditEvidenceTest {
     }
 
     @Test
-    void memoryKeepsAFindingAndMayBeDamaged() throws Exception {
+    void savedAuditStateKeepsFindingsAndIsRebuiltIfDamaged() throws Exception {
         scene.remember();
         scene.upload(scene.write("old", Duration.ofDays(-3)));
         assertSays(NO, "Block 0 is dated", scene.auditBucket());
@@ -157,7 +157,7 @@ class AuditEvidenceTest {
     }
 
     @Test
-    void anAuditNamesTheMemoryThatALossContradicts() throws Exception {
+    void anAuditAfterARollbackNamesTheSavedStateFileToMoveAway() throws Exception {
         scene.remember();
         scene.write("first");
         Path early = scene.copy();
@@ -178,7 +178,7 @@ class AuditEvidenceTest {
      */
     @Test
     @Tag("full")
-    void noRunsInBetweenMakeAnAuditForget() throws Exception {
+    void aRewrittenHistoryIsDetectedWhateverAuditRanInBetween() throws Exception {
         Map<String, Path> states = new LinkedHashMap<>();
         scene.write("first");
         states.put("unstamped", scene.copy());
@@ -222,7 +222,7 @@ class AuditEvidenceTest {
 
     @Test
     @Tag("full")
-    void stampsAloneNeedAMemory() throws Exception {
+    void anAuditWithOnlyTimeStampsNeedsSavedStateOrACheckpoint() throws Exception {
         Checkpoint first = scene.write("first");
         scene.stamp(first, Duration.ZERO);
         String roots = "--stamp-ca=" + scene.stampRoot();
@@ -270,7 +270,7 @@ class AuditEvidenceTest {
     }
 
     @Test
-    void twoSignedRootsConvictWithoutTheDatabase() throws Exception {
+    void conflictingSignedCheckpointsProveAForkWithoutTheDatabase() throws Exception {
         scene.write("first");
         Path before = scene.copy();
         Checkpoint honest = scene.upload(scene.write("true"));

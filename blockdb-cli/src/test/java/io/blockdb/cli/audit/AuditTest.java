@@ -75,7 +75,7 @@ public class AuditTest {
     }
 
     @Test
-    void aHiddenVersionConvictsARewrittenLedger() throws Exception {
+    void aHiddenObjectVersionInTheAnchorExposesARewrittenLedger() throws Exception {
         putAndAnchor("first");
         Directories.copy(cli.directory(), temp.resolve("old"));
         Checkpoint honest = putAndAnchor("true");

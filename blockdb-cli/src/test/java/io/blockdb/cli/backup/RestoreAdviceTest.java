@@ -79,7 +79,7 @@ final class RestoreAdviceTest {
     }
 
     @Test
-    void aTrialIsKeptFromTheRealKey() throws IOException {
+    void aDetachedRestoreRejectsOrWarnsOfTheProductionKey() throws IOException {
         try (Site site = new Site(temp, 1)) {
             String books = site.path("books");
             String trial = site.path("trial");

@@ -129,7 +129,7 @@ final class RestoreAfterRotationTest {
 
     /** The backup's only checkpoint comes after the restored blocks, and nobody writes between the two restores. */
     @Test
-    void aRestoreToThePastSignsAgainAndItsBackupKnowsTheTheft() throws IOException {
+    void aPointInTimeRestoreSignsAgainAndItsBackupKeepsTheKeyCompromised() throws IOException {
         String id = Files.readString(Path.of(oldKey)).split("\\+", -1)[1];
         assertHas(run(0, "-d", path("db"), "key", "list", "--stolen", id), "is recorded");
         run(0, "-d", path("db"), "key", "save", path("saved"));
@@ -177,7 +177,7 @@ final class RestoreAfterRotationTest {
     }
 
     @Test
-    void theBlocksAfterARestorePointProveIt() throws IOException {
+    void aSalvageValidatesItsRestorePointWithTheBlocksAfterIt() throws IOException {
         try (var points = Files.walk(temp.resolve("continuous/points"))) {
             Files.write(points.filter(Files::isRegularFile).sorted().findFirst().orElseThrow(), new byte[100]);
         }

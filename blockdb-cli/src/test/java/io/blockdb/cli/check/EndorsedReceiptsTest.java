@@ -119,7 +119,7 @@ final class EndorsedReceiptsTest {
     }
 
     @Test
-    void areServedAndDemanded() throws Exception {
+    void witnessedAndStampedReceiptsAreServedAndCanBeRequired() throws Exception {
         cli = new CliHarness(temp.resolve("data"));
         cli.run("put", "old", "v").done();
         key = cli.run("key").done().strip();

@@ -154,7 +154,7 @@ class DiffCommandTest {
     }
 
     @Test
-    void aProvedListWithoutAWarningDoesNotClaimThatThereWasNoBreak() {
+    void aProvedListStatesThatTheAbsenceOfRecordingGapsIsNotProved() {
         run("put listed 1 -t books");
         for (String command : List.of("diff", "history listed")) {
             String said = run(command + " -t books --proved").err();
@@ -274,7 +274,7 @@ class DiffCommandTest {
     }
 
     @Test
-    void whatTheFilterCouldNotCompareIsNoAllClear() {
+    void valuesThatTheFilterCannotCompareMarkTheResultAsIncomplete() {
         run("put -t books text {\"n\":\"12480.00\"}");
         run("put -t books text {\"n\":\"10480.00\"}");
         run("put -t books same {\"to\":\"Bo\"}");

@@ -60,7 +60,7 @@ final class EraseTest {
     }
 
     @Test
-    void aDirectoryDoesNotSpeakForItsContinuousBackup() throws IOException {
+    void anErasureInADirectoryWarnsThatTheContinuousBackupMayKeepTheValue() throws IOException {
         assertEquals("", cli.run("erase", "--pending").err());
         BackupWriterFile.onDisk(temp.resolve("data"))
                 .write(new BackupWriterFile.Content("id", "s3://books/db", "", "", false, "", ""));

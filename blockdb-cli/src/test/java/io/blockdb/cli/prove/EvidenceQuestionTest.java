@@ -312,7 +312,7 @@ final class EvidenceQuestionTest {
     }
 
     @Test
-    void aQuietTableReachesTheNewestBlockExceptInABackup() throws IOException {
+    void evidenceOfAnIdleTableExtendsToTheNewestBlockExceptInABackup() throws IOException {
         AtomicReference<Instant> clock = new AtomicReference<>(Instant.parse("2025-03-30T10:00:30Z"));
         try (BlockDb db = BlockDb.open(temp.resolve("db"), Options.defaults().withClock(clock::get))) {
             db.put(PAY, new byte[1], new byte[1]);

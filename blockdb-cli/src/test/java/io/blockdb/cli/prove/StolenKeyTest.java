@@ -58,7 +58,7 @@ final class StolenKeyTest {
     }
 
     @Test
-    void everyLaterListKeepsTheEarliestEnd() throws IOException {
+    void laterKeyListsKeepTheEarliestCutoffOfACompromisedKey() throws IOException {
         String atRetirement = out(report(owner));
         assertEquals(atRetirement, owner.run("key", "list").done());
         assertForgeryFails(owner);
@@ -196,7 +196,7 @@ final class StolenKeyTest {
     }
 
     @Test
-    void eachShardKeepsItsTheftThroughARestore() throws IOException {
+    void eachShardsKeyStaysCompromisedAfterARestore() throws IOException {
         Map<String, String> settings = Map.of("cluster.shards", "2", "database.backup_dir", path("copies"));
         try (Server server = start("member", settings)) {
             CliHarness remote = at(server);

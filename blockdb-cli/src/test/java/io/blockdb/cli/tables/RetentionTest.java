@@ -69,7 +69,7 @@ class RetentionTest {
     }
 
     @Test
-    void aCreateKeepsThePeriodsOfATableThatWasOnlyWrittenTo() {
+    void createKeepsTheRetentionPeriodsOfAnImplicitlyCreatedTable() {
         done("put k v -t t");
         done("table alter t --keep 5y --erase-after off");
         assertTrue(done("table create t --erasable --keep 60d --erase-after 90d --output json")

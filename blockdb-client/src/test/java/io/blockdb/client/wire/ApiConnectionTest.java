@@ -27,7 +27,7 @@ class ApiConnectionTest implements Transport {
     }
 
     @Test
-    void followsOnceEnoughWritesAgree() {
+    void switchesToTheLeaderOnceEnoughWritesNameIt() {
         write(ApiConnection.WRITES_TO_FOLLOW - 1, "b");
         assertEquals(List.of(), asked);
         write(1, "b");

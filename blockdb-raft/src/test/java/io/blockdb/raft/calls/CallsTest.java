@@ -57,7 +57,7 @@ final class CallsTest {
     }
 
     @Test
-    void onlyLargeAnswersWaitForATurnAndAFailureEndsOne() throws Exception {
+    void onlyLargeResponsesWaitForAPermitAndAFailureReleasesIt() throws Exception {
         try (MemberChannels channels = new MemberChannels(null, shard -> RecipientId.UNKNOWN)) {
             Calls calls = new Calls(channels, this::work);
             calls.serve(Service.class, 0, this::waitAndFail);

@@ -35,7 +35,7 @@ class PipelinedStreamTest {
     }
 
     @Test
-    void needlessAnswersComeLaterAndKeepTheirOrder() throws IOException {
+    void nonUrgentResponsesAreDeferredAndKeepTheirOrder() throws IOException {
         ServerServiceDefinition echo = ServerServiceDefinition.builder("test")
                 .addMethod(
                         ECHO, PipelinedStream.answering((caller, request) -> echo(request), answer -> answer[0] == 0))

@@ -73,7 +73,7 @@ final class ReleasedTextsTest {
     }
 
     @Test
-    void aMissingReplicaIsToldByAValueAndByTheReleasedWords() {
+    void aMissingReplicaIsRecognizedByItsTrailerOrByTheLegacyMessage() {
         IOException refusal = refusalOf(2);
         assertEquals("the member does not hold shard 2", refusal.getMessage());
         Exception onlyValue = Status.ABORTED.asException(Status.trailersFromThrowable(refusal));

@@ -31,7 +31,7 @@ final class GroupMembersTest {
     }
 
     @Test
-    void theNextEntryForgetsThoseThatAreFilledOrRemoved() {
+    void theNextConfigurationEntryDropsFilledAndRemovedVacancies() {
         GroupMembers next = GroupMembers.decode(stored(TWO_VACANT)).withVoter(B).without("c");
         assertEquals(
                 List.of("", ""),
@@ -39,7 +39,7 @@ final class GroupMembersTest {
     }
 
     @Test
-    void aLeaderOfAnOlderReleaseCanFillOne() {
+    void aLeaderOfAnOlderReleaseCanFillAVacancy() {
         List<RaftPeer> entry = new ArrayList<>(stored(TWO_VACANT));
         entry.add(B);
         assertEquals(TWO_VACANT.withVoter(B), GroupMembers.decode(entry));

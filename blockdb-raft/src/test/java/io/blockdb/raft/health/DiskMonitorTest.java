@@ -42,7 +42,7 @@ class DiskMonitorTest {
     }
 
     @Test
-    void itHangsAfterFourSecondsAndMayLeadTenSecondsAfterThat() {
+    void aDiskCountsAsHungAfterFourSecondsAndBarsLeadingForTenAfterRecovery() {
         check(8, 5, 4);
         assertFalse(disk.hangs());
         check(1, 6, 4);

@@ -35,7 +35,7 @@ class StallWatchdogTest {
     }
 
     @Test
-    void progressMakesItBeginAgain() {
+    void progressResetsTheStallTimerAndTheEscalation() {
         StallWatchdog watchdog = watchdog(20);
 
         stall(watchdog, 39);

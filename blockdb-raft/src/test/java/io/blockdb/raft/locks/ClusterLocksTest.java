@@ -171,7 +171,7 @@ class ClusterLocksTest {
      * it.
      */
     @Test
-    void aBatchThatWaitsAtAFollowerDelaysNoLockAndPassesNone() {
+    void aBatchWaitingAtAFollowerNeitherBlocksNorOvertakesLocks() {
         Tx first = new Tx("a").holding("x");
         LockWait batch = write("b", "x", "y");
         Tx second = new Tx("a").holding("y");

@@ -122,7 +122,7 @@ class BootstrapPlannerTest {
     }
 
     @Test
-    void aFounderDecidesByTheIntentAndNotByTheWords() throws IOException {
+    void aFounderDecidesByAPeersIntentFieldAndNotByItsStatusText() throws IOException {
         formBeside(peer("other words", new AwaitsFounder("a")).encode());
         formBeside(peer("other words", new AwaitsCluster(List.of("a:1", "c:1"))).encode());
         for (MemberIntent other : List.of(
@@ -138,7 +138,7 @@ class BootstrapPlannerTest {
     }
 
     @Test
-    void anIntentOfALaterReleaseAgreesToNothing() throws IOException {
+    void anUnknownIntentFromANewerReleaseDecodesAsNone() throws IOException {
         byte[] unknownCase = new ByteWriter(0).u8(1).text("AwaitsWitness").u8(0).toBytes();
         byte[] answer = new ByteWriter(0)
                 .bytes(released(AWAITS_A))
@@ -149,7 +149,7 @@ class BootstrapPlannerTest {
     }
 
     @Test
-    void theWordsOfReleasedServersAreUnderstood() throws IOException {
+    void statusTextsOfOlderReleasesAreParsedIntoIntents() throws IOException {
         formBeside(released(AWAITS_A));
         formBeside(released("c:1 does not belong to a cluster yet"));
         formBeside(released("a:1, c:1 does not belong to a cluster yet, so this server is waiting"));
@@ -168,7 +168,7 @@ class BootstrapPlannerTest {
     }
 
     @Test
-    void releasedServersFindTheirWordsBesideEachIntent() throws IOException {
+    void eachIntentKeepsTheStatusTextThatOlderReleasesParse() throws IOException {
         MemberState founderAwaited = stateAfter(decide(empty("b"), false, empty("a"), empty("c")));
         assertEquals(new MemberState.Searching(AWAITS_A, new AwaitsFounder("a")), founderAwaited);
         assertEquals(

@@ -94,7 +94,7 @@ final class RaftDirectoryTest {
     }
 
     @Test
-    void aChoiceInADisputeIsNoRecovery() throws IOException {
+    void choosingADisputedHistoryDoesNotAllowFormingAClusterAlone() throws IOException {
         RaftDirectory directory = with("id log RECOVER=chosen GENERATION=1\t0\n2\tb:1\t2\tDISPUTED");
         directory.open(0);
         assertEquals(List.of("GENERATION", "PEER", "groups"), disk.list(RAFT));

@@ -99,7 +99,7 @@ class AppendQueueTest {
 
     @Test
     @Tag("full")
-    void aRepeatedRequestKeepsTheMembersBehindIt() {
+    void aResentAppendKeepsLaterConfigurationEntriesInEffect() {
         sendWithMembers(1, 4, 8, 5, 7);
 
         sendWithMembers(1, 4, 4);
@@ -111,7 +111,7 @@ class AppendQueueTest {
 
     @Test
     @Tag("full")
-    void aRequestThatTruncatesKeepsItsOwnMembers() {
+    void aTruncatingAppendLeavesItsOwnLastConfigurationInEffect() {
         sendWithMembers(2, 2, 6, 2, 5);
 
         assertEquals(5, follower.getRaftConf().getLogEntryIndex());

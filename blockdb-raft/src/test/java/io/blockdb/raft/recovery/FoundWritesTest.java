@@ -43,7 +43,7 @@ class FoundWritesTest {
     }
 
     @Test
-    void ofATransactionOverShardsOnlyTheCommitCounts(@TempDir Path root) throws IOException {
+    void onlyTheCommitOfACrossShardTransactionCountsAsAWrite(@TempDir Path root) throws IOException {
         try (BlockDb db = BlockDb.open(root.resolve("part"), Options.defaults());
                 BlockDb home = BlockDb.open(root.resolve("home"), Options.defaults())) {
             ShardLayout layout = new ShardLayout(
@@ -72,7 +72,7 @@ class FoundWritesTest {
     }
 
     @Test
-    void keysBreaksTotalsAndErasuresByAgeDoNotCount(@TempDir Path root) throws IOException {
+    void keyRotationsGapsTotalsAndErasuresByAgeDoNotCountAsWrites(@TempDir Path root) throws IOException {
         Options options = Options.defaults()
                 .withEnvironment(Environment.system().withCalendar(() -> now))
                 .withBackgroundErasure(false);

@@ -80,14 +80,14 @@ class GenerationArbiterTest {
     }
 
     @Test
-    void aWriteThatSlipsInBeforeThePauseStopsBoth() {
+    void aWriteJustBeforeTheOlderGenerationPausesLeavesBothDisputed() {
         compare(NONE, SOME);
         compare(SOME, SOME);
         assertVerdicts("DISPUTED DISPUTED", older, newer);
     }
 
     @Test
-    void aNewerGenerationWhoseFirstWriteSlipsInGoesOn() {
+    void aNewerGenerationWinsIfItsFirstWriteRacesWithTheComparison() {
         compare(NONE, NONE);
         compare(NONE, SOME);
         assertVerdicts("REPLACED REPLACED", older, newer);
@@ -98,7 +98,7 @@ class GenerationArbiterTest {
     }
 
     @Test
-    void theWinnerTellsALoserThatDoesNotCompare() {
+    void aGenerationThatNeverComparesLearnsFromTheWinnerThatItLost() {
         for (int i = 0; i < GenerationArbiter.WINS_TO_TELL; i++) {
             assertVerdicts("OPEN OPEN", older, newer);
             newer.judge(OLD, NONE, SOME, false);
@@ -115,7 +115,7 @@ class GenerationArbiterTest {
         "LOST, LOST WON",
         "CHOSEN, CHOSEN REJECTED"
     })
-    void whatReleaseZeroTwoConcludesFromItsTimeOfServiceStopsNobody(GenerationVerdict said, String expected) {
+    void release02VerdictsBasedOnServiceTimeStopNoGeneration(GenerationVerdict said, String expected) {
         GenerationReport report =
                 new GenerationReport(OLD, "host:2", 0, 0, List.of(new Rival(NEW, "host:1", NEW, said)));
         older.hear(report);

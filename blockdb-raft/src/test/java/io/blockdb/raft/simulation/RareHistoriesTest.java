@@ -98,7 +98,7 @@ final class RareHistoriesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aRemovedServerWhoseMembersHaveLeftNamesACure(boolean restarts) throws IOException {
+    void aRemovedServerWhosePeersAllLeftAdvisesAJoinThatWorks(boolean restarts) throws IOException {
         c.cutOff = true;
         a.server.membership.remove("c");
         Machine d = join("d");

@@ -83,7 +83,7 @@ final class SimulationTest {
     @ParameterizedTest
     @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
     @Tag("full")
-    void itFindsAFormerFault(Regression regression) {
+    void theSimulationDetectsEachReintroducedBug(Regression regression) {
         AssertionError found = assertThrows(AssertionError.class, () -> {
             for (long seed = 0; seed < 5_000; seed++) {
                 history(seed, regression);

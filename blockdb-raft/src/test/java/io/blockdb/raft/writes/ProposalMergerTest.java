@@ -118,7 +118,7 @@ class ProposalMergerTest {
     }
 
     @Test
-    void busyMembersMeetInOneRoundUntilOneStaysAway() {
+    void proposalsOfBusyMembersShareARoundUntilOneStopsProposing() {
         propose("abc");
         endRound();
         propose("a");
@@ -140,7 +140,7 @@ class ProposalMergerTest {
     }
 
     @Test
-    void nobodyWaitsForAMemberThatCameBackLate() {
+    void aRoundDoesNotWaitForAMemberWhoseLastProposalWasLate() {
         propose("a");
         endRound();
         pass(ROUND);

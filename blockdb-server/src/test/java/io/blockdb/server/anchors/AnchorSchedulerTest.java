@@ -211,7 +211,7 @@ class AnchorSchedulerTest {
     }
 
     @Test
-    void aLockTestThatShowsNothingIsAWarning() throws Exception {
+    void anInconclusiveObjectLockTestGivesAWarning() throws Exception {
         try (FakeS3 s3 = new FakeS3()) {
             try (Running running = new Running(Map.of(), bucket(s3.url(s3.newBucket(true), "db")))) {
                 running.untilCovered("bucket");

@@ -35,7 +35,7 @@ class HeldCheckpointsTest {
     }
 
     @Test
-    void theNewestThatTheBackupHasIsReleased() {
+    void theNewestCheckpointCoveredByTheBackupIsReleased() {
         add(3, 0);
         add(5, 1);
         add(6, 2);
@@ -46,7 +46,7 @@ class HeldCheckpointsTest {
     }
 
     @Test
-    void theBackupIsUrgedAndNoneWaitsForAMinute() {
+    void aWaitingCheckpointTriggersABackupAndIsReleasedWithinAMinute() {
         add(3, 0);
         add(5, 10);
         assertEquals(0, releasedAt(20));
@@ -58,7 +58,7 @@ class HeldCheckpointsTest {
     }
 
     @Test
-    void aCallerEndsOnlyTheWaitForItsBlocks() {
+    void aCallersRequestReleasesOnlyTheCheckpointThatCoversItsBlocks() {
         held.want(4);
         add(5, 0);
         add(6, 0);

@@ -120,7 +120,7 @@ final class BackupSimulationTest {
     @ParameterizedTest
     @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
     @Tag("full")
-    void itFindsAFormerFault(BackupRegression regression) {
+    void theSimulationDetectsEachReintroducedBug(BackupRegression regression) {
         AssertionError found = assertThrows(AssertionError.class, () -> {
             for (long seed = 0; seed < 500; seed++) {
                 run(seed, regression, EnumSet.of(regression.violation));

@@ -30,7 +30,7 @@ class NetworkExposureTest {
     }
 
     @Test
-    void aMemberOfAClusterIsOpenAlsoWithBoth() throws Exception {
+    void aClusterMemberWithoutASecretIsExposedDespiteTlsAndAuthentication() throws Exception {
         ServerConfig config = ServerConfig.of(Map.of(
                 "server.host", "0.0.0.0",
                 "tls.certificate", "c",
@@ -58,7 +58,7 @@ class NetworkExposureTest {
     }
 
     @Test
-    void withBothItIsClosed() throws Exception {
+    void aServerWithTlsAndAuthenticationIsNotExposed() throws Exception {
         NetworkExposure exposure = NetworkExposure.of(ServerConfig.of(
                 Map.of("server.host", "0.0.0.0", "tls.certificate", "c", "tls.key", "k", "auth.enabled", "true")));
 

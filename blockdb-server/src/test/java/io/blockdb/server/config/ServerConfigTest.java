@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class ServerConfigTest {
     @Test
-    void theDefaultsAreThoseOfTheKeptCommands() {
+    void theMainSettingsKeepTheirDefaults() {
         ServerConfig config = ServerConfig.defaults();
 
         assertEquals("127.0.0.1", config.get(ServerSettings.HOST));

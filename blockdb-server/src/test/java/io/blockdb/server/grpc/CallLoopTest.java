@@ -22,7 +22,7 @@ class CallLoopTest {
     }
 
     @Test
-    void theLaneGoesOnWhileItsFormerThreadWaitsAsTheWriter() throws Exception {
+    void theLoopContinuesWhileItsFormerThreadBlocksAsTheWriter() throws Exception {
         CompletableFuture<Thread> first = new CompletableFuture<>();
         CompletableFuture<Boolean> room = new CompletableFuture<>();
         loop.execute(() -> {
@@ -38,7 +38,7 @@ class CallLoopTest {
     }
 
     @Test
-    void theWriterStartsAlthoughTheLaneNeverRests() throws Exception {
+    void theWriterStartsEvenIfTheLoopIsNeverIdle() throws Exception {
         loop.execute(() -> {
             loop.writer.execute(() -> writing.complete(Thread.currentThread()));
             stayBusy();
@@ -76,7 +76,7 @@ class CallLoopTest {
     }
 
     @Test
-    void theLaneNeverCommits() throws Exception {
+    void aCommitNeverRunsOnTheLoopThread() throws Exception {
         CompletableFuture<String> commit = new CompletableFuture<>();
         loop.execute(() -> loop.followUp(() -> commit.complete("here"), () -> commit.complete("elsewhere")));
         assertEquals("elsewhere", commit.get());

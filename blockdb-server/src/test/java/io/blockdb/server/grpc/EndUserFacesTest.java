@@ -355,7 +355,7 @@ class EndUserFacesTest {
         }
 
         @Test
-        void aSearchFindsEitherAndNobodyPassesForAPrincipal() throws IOException {
+        void anAuthorSearchFindsPrincipalsAndEndUsersWithoutConfusingThem() throws IOException {
             String table = table("found");
             String admin = ids.get("admin");
             post("shop", "put", put(table, FIELDS).replace("\"k\"", "\"a\""), 201);

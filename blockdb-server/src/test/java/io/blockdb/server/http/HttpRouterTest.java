@@ -75,7 +75,7 @@ class HttpRouterTest {
 
     /** A partial verification lists what it left out, and does not count as a complete one. */
     @Test
-    void aPartThatIsVerifiedIsNotAll() throws IOException {
+    void aPartialVerifyReportsWhatItDidNotCheck() throws IOException {
         ok(server.post("/api/v1/put", "{\"key\": \"k\", \"value\": \"v\"}"));
         assertTrue(server.post("/verify", "{}").body().contains("\"not_checked\":[],"));
         Answer quick = server.post("/verify", "{\"quick\": true}");

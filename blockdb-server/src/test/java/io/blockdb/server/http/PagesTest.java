@@ -71,7 +71,7 @@ class PagesTest {
 
     @Test
     @Tag("gate")
-    void otherPagesCannotUseAStoredPassword() throws IOException {
+    void crossOriginRequestsCannotUseBasicAuthentication() throws IOException {
         try (RunningServer server = closed(Map.of())) {
             for (String page : FOREIGN) {
                 forbidden(server.post("/api/v1/ledger/keys/rotate", "", page, basic), "server.cors_origins");

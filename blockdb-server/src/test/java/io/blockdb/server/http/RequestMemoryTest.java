@@ -146,7 +146,7 @@ class RequestMemoryTest {
     }
 
     @Test
-    void whatCanNeverFitIsNotToldToComeLater() {
+    void aRequestLargerThanTheWholeBudgetIsTooLargeRatherThanBusy() {
         MemoryBudget budget = new MemoryBudget(1000);
         MemoryBudget.Account own = budget.forRequest();
         own.take(600, "this");

@@ -38,7 +38,7 @@ class AccessPolicyTest {
 
     /** Every cluster of up to five members. Each is off, on, of an older release, or has never answered. */
     @Test
-    void authenticationIsOffOnlyIfNobodyOrLessThanHalfMayWantIt() {
+    void authenticationIsOffOnlyIfNoMemberEnablesItOrAMajorityDisablesIt() {
         List<MemberStatus> kinds = List.of(member(0, OFF.text()), member(0, ON.text()), member(0, ""), member(-1, ""));
         for (int size = 1; size <= 5; size++) {
             for (int code = 0; code < 1 << 2 * size; code++) {
@@ -88,7 +88,7 @@ class AccessPolicyTest {
     }
 
     @Test
-    void theLogOfAllTablesCountsForEachTable() {
+    void auditingReadsOfAllTablesCountsAsAVoteForEachTable() {
         AccessPolicy all = policy(Map.of("auth.audit_reads", "*"));
         AccessPolicy demanded = majority(all, policy(Map.of("auth.audit_reads", "payments")), OFF);
 

@@ -34,7 +34,7 @@ class GateClocksTest {
     }
 
     @Test
-    void sessionsLastByTheSteadyClockAndTokensExpireByTheCalendar() throws IOException {
+    void sessionsExpireByTheMonotonicClockAndTokensByTheWallClock() throws IOException {
         try (EmbeddedNode node = EmbeddedNodes.open(directory, Options.defaults(), "node1", "127.0.0.1:0")) {
             CallerAuthenticator authenticator = new CallerAuthenticator(SETTINGS, node, steady, calendar);
             Principal ada = node.principals()

@@ -50,7 +50,7 @@
  *       {@code ProvedTablesTest#aFalseRootIsNeverConfirmedAndVerifyNamesIt}).
  *   <li>Every page is verified against the confirmed root before it is returned ({@code PageProver#prove},
  *       {@code ForgedRunTest}).
- *   <li>A table that has not changed gets no further root ({@code ProvedTablesTest#askingDoesNotMakeTheLedgerGrow}).
+ *   <li>A table that has not changed gets no further root ({@code ProvedTablesTest#requestingProofsAddsNoBlocks}).
  *   <li>A tail starts where its confirmation ends, and its count is signed with the same key
  *       ({@code TailProver#extend}, {@code TailTest#aRetiredKeySignsNoPartOfTheAnswer}).
  *   <li>A crash or a full disk during a merge affects only state proofs ({@code ProvedCrashTest}).

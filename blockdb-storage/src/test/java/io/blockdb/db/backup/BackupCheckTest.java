@@ -114,7 +114,7 @@ class BackupCheckTest {
     }
 
     @Test
-    void stampsWithoutAnInventoryMustHaveTheirForm() throws IOException {
+    void aMalformedTimeStampFailsTheCheckEvenWithoutAnInventory() throws IOException {
         try (BackupScene scene = withFiles(1, false)) {
             scene.bucket.names("values/inventory/").forEach(scene.bucket::lose);
             scene.assertWhole(scene.bucket);
@@ -163,7 +163,7 @@ class BackupCheckTest {
     }
 
     @Test
-    void aBucketThatWasEmptiedGetsNoNewMark() throws IOException {
+    void packingDoesNotReinitializeAnEmptiedBucket() throws IOException {
         try (BackupScene scene = new BackupScene(1)) {
             scene.work(1, Duration.ofMinutes(10));
             scene.bucket.names("").forEach(scene.bucket::lose);

@@ -168,7 +168,7 @@ class BackupDamageTest {
 
     @Test
     @Tag("gate")
-    void aPackThatFailsHalfWayIsContinuedFromItsSteps() throws IOException {
+    void aRestoreFallsBackToTheIncrementalUploadsOfATruncatedPack() throws IOException {
         try (BackupScene scene = new BackupScene(2, Duration.ZERO, 16 << 20)) {
             scene.settle(scene.backup);
             for (int i = 0; i < 100; i++) {
@@ -355,7 +355,7 @@ class BackupDamageTest {
     }
 
     @Test
-    void aReadOnlyRestoreEndsThePartsThatTheirHomeHasDecided() throws IOException {
+    void aReadOnlyRestoreResolvesPreparedTransactionsDecidedAtTheirHomeShard() throws IOException {
         try (BackupScene scene = new BackupScene(2)) {
             ShardLedger home = scene.shards.get(0).shard();
             ShardLedger other = scene.shards.get(1).shard();

@@ -126,7 +126,7 @@ class BackupEncryptionTest {
     }
 
     @Test
-    void aWriterWithoutAKeyLeavesABackupAloneThatHasOnlyItsMark() throws IOException {
+    void aWriterWithoutAKeyRejectsAnEncryptedBackupWithOnlyItsMarkerFile() throws IOException {
         try (BackupScene scene = new BackupScene(1, true)) {
             scene.backup.copy();
             withoutMark(scene.bucket).forEach(scene.bucket::lose);

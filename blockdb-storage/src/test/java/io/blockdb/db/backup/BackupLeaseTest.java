@@ -203,7 +203,7 @@ class BackupLeaseTest {
     }
 
     @Test
-    void aCloneWithTheTokenLacksTheLaterNotes() throws IOException {
+    void aCloneWithTheSameTokenButStaleLeaseStateChangesNothing() throws IOException {
         assertChangesNothing(new Host("first").writer);
     }
 
@@ -215,7 +215,7 @@ class BackupLeaseTest {
     }
 
     @Test
-    void aChangeWhileAnotherMemberLedShowsNoClone() throws IOException {
+    void aLeaseRenewalUnderAnotherLeaderIsNotMistakenForAClone() throws IOException {
         Host leader = new Host("leader");
         assertChangesNothing(leader.writer);
         leader.writer.forget();

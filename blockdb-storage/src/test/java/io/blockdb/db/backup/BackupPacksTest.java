@@ -214,7 +214,7 @@ class BackupPacksTest {
     }
 
     @Test
-    void aStepWithALongLockDoesNotHaveItsPackReadEveryHour() throws IOException {
+    void anUploadWithALongObjectLockDoesNotCauseHourlyReadsOfItsPack() throws IOException {
         try (BackupScene scene = new BackupScene(1)) {
             scene.work(2, Duration.ZERO);
             scene.pass(Duration.ofHours(25));
@@ -336,7 +336,7 @@ class BackupPacksTest {
 
     @Test
     @Tag("gate")
-    void shardsRestoreToThePointsThatPacksKeep() throws IOException {
+    void pointInTimeRestoreOfShardsWorksAfterRestorePointsArePacked() throws IOException {
         try (BackupScene scene = new BackupScene(2, Duration.ZERO, 1 << 20)) {
             Map<Long, List<Long>> past = new TreeMap<>();
             for (int round = 0; round < 4; round++) {
@@ -399,7 +399,7 @@ class BackupPacksTest {
     }
 
     @Test
-    void aCopyWaitsWhileTheOriginalIsAlive() throws IOException {
+    void aSecondWriterIsRejectedWhileTheOriginalHoldsTheLease() throws IOException {
         try (BackupScene scene = new BackupScene(1)) {
             ContinuousBackup trial = scene.writer(scene.bucket, () -> "trial");
             for (int minute = 0; minute < 5; minute++) {

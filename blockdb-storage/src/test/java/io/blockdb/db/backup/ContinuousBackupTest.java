@@ -215,7 +215,7 @@ class ContinuousBackupTest {
     }
 
     @Test
-    void aValueThatIsErasedAfterTheCutNeedsALaterCut() throws IOException {
+    void aBackupStaysUnfinishedUntilItsSnapshotIncludesALaterErasure() throws IOException {
         long[] cut = {db.snapshot().height()};
         ContinuousBackup backup = writer(disk, () -> List.of(cut[0]), db);
         backup.copy();

@@ -239,7 +239,7 @@ class CopyDamageTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
-    void aStampThatIsDamagedTwiceIsNeitherMendedNorRestored(int count) throws IOException {
+    void aTimeStampDamagedInDatabaseAndBackupIsNeitherRepairedNorRestored(int count) throws IOException {
         create(count);
         long blocks = backUp(COPY, false).blocks();
         for (Path file : filesOf(COPY)) {

@@ -99,7 +99,7 @@ class BreaksTest {
     }
 
     @Test
-    void aBreakWaitsForTheNextWriteAndPrecedesItAlsoOnTheFastPath() throws IOException {
+    void aPendingRecordingGapIsWrittenBeforeTheNextWriteEvenOnTheFastPath() throws IOException {
         Break restored = restore(options().withWalSyncIntervalMillis(1000));
         assertEquals(restored.blocks(), db.checkpoint().treeSize());
         assertEquals(List.of(restored), db.shard().breaks().waiting());
@@ -128,7 +128,7 @@ class BreaksTest {
     }
 
     @Test
-    void whatAReaderCausesDoesNotRaiseTheLevelForBreaks() throws IOException {
+    void abortingAReadOnlyTransactionWritesNoGapAndKeepsTheFeatureVersion() throws IOException {
         Break restored = restore(options());
         db.transactions().abort("only-read", "idle");
         assertEquals(List.of(restored), db.shard().breaks().waiting());
@@ -225,7 +225,7 @@ class BreaksTest {
     }
 
     @Test
-    void thereIsNoAlarmWithoutARuleAndNoRefusal() throws IOException {
+    void aRestorePausesRetentionOnlyOnceARetentionRuleExists() throws IOException {
         restore(options().withBackgroundErasure(true));
         assertNull(retention().problem());
         assertEquals(0, db.retention().eraseDue());

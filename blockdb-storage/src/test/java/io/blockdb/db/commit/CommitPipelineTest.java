@@ -200,7 +200,7 @@ class CommitPipelineTest {
     }
 
     @Test
-    void aBorrowedThreadCommitsOneGroupAndPassesTheRestOn() throws Exception {
+    void aCallersThreadCommitsOneGroupAndLeavesTheRestToAnotherThread() throws Exception {
         FollowUps followUps = new FollowUps(new ArrayList<>());
         CompletableFuture<Commit> first = fixture.db.writeAsync(puts("a", 10), followUps);
         CompletableFuture<Commit> second = fixture.db.writeAsync(puts("b", 10), followUps);
@@ -214,7 +214,7 @@ class CommitPipelineTest {
     }
 
     @Test
-    void aLateFollowUpHoldsUpNoOtherWriter() throws Exception {
+    void aDelayedCommitTaskDoesNotBlockOtherWriters() throws Exception {
         FollowUps followUps = new FollowUps(new ArrayList<>());
         CompletableFuture<Commit> first = fixture.db.writeAsync(puts("a", 1), followUps);
 

@@ -232,7 +232,7 @@ class ThrottledWritesTest {
     }
 
     @Test
-    void noDutyThatWaitsForAnotherMachineIsASource() {
+    void onlyLocalBackgroundTasksThrottleWrites() {
         assertEquals(
                 "[compaction, field_indexes, proofs, read_back]",
                 throttle.pressures().keySet().toString());

@@ -187,7 +187,7 @@ class SnapshotActivityTest {
     }
 
     @Test
-    void changesOfRulesAreSentences() throws IOException {
+    void changesOfTableDefinitionsAreDescribedInPlainText() throws IOException {
         Snapshot start = db.snapshot();
         for (Operation change : List.of(
                 Operation.SetRetention.of(BOOKS, Duration.ofDays(1), RetentionRule.period("10y")),

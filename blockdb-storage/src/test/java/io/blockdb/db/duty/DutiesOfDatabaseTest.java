@@ -113,7 +113,7 @@ class DutiesOfDatabaseTest {
     }
 
     @Test
-    void valuesThatNobodyErasesAreOverdueUnlessTheyAreHeld() throws IOException {
+    void unerasedDueValuesMakeRetentionOverdueUnlessUnderLegalHold() throws IOException {
         visitTenDaysAgo(1);
         for (Options off : List.of(options.withReadOnly(true), options.withBackgroundErasure(false))) {
             try (BlockDb db = BlockDb.open(Workload.ROOT, off)) {

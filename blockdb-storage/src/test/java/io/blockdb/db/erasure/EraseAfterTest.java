@@ -238,7 +238,7 @@ class EraseAfterTest {
 
     @Test
     @Tag("full")
-    void theBackgroundWaitsForADayAfterTheClockHasLeapt() throws IOException, InterruptedException {
+    void backgroundErasureWaitsADayAfterAForwardClockJump() throws IOException, InterruptedException {
         put("old/", 1);
         db.retention().eraseAfter(TABLE, MONTH, "");
         pass(3653);

@@ -38,7 +38,7 @@ class ErasureCrashTest {
     }
 
     @Test
-    void syncedErasureSurvivesACrashWithoutOtherEvidence() throws IOException {
+    void anErasureSurvivesACrashWithIntervalSync() throws IOException {
         crash(INTERVAL_MILLIS, ROUNDS);
     }
 

@@ -90,7 +90,7 @@ class ErasureWarningsTest {
     }
 
     @Test
-    void aChainIsFollowedInBothDirections() throws IOException {
+    void theWarningFollowsARenameChainInBothDirections() throws IOException {
         write("a=unrelated", "a=Ann", "b=Ann a", "b=Ann,Bern", "c=Ann,Bern b", "d=Ann,Bern,CH c", "d=other");
         assertEquals(List.of("a=Ann", "b=Ann", "b=Ann,Bern", "d=Ann,Bern,CH"), named(erase(REDIS, "c")));
     }

@@ -143,7 +143,7 @@ class RetentionRulesTest {
     }
 
     @Test
-    void whatComesEarlierInABlockCountsUnlessItWasRefused() throws IOException {
+    void holdsAndRulesEarlierInABlockApplyUnlessTheirBatchWasRejected() throws IOException {
         engine.refuses(Reason.RETAINED, List.of(1), hold("h", "").erase(ada.sequence()));
         engine.refuses(Reason.RETAINED, List.of(1), rule(1, 0).erase(ada.sequence()));
         List<Outcome> outcomes = engine.apply(
@@ -153,7 +153,7 @@ class RetentionRulesTest {
     }
 
     @Test
-    void aStepOfTheBackgroundIsRefusedOnceItsRuleHasChanged() throws IOException {
+    void aRetentionSweepIsRejectedOnceItsRuleHasChanged() throws IOException {
         long rule = engine.commits(rule(0, 1)).sequence();
         engine.commits(rule(0, 0));
         engine.refuses(

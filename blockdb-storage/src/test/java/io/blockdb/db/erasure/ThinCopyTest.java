@@ -174,7 +174,7 @@ class ThinCopyTest {
     }
 
     @Test
-    void aNewMemberFitsAlsoAfterCrashes() throws IOException {
+    void aNewMemberCatchesUpInLimitedDiskSpaceEvenAfterCrashes() throws IOException {
         age(24, 3, 70_000);
         assertFitsAlsoAfterCrashes(this::join, MEMBER);
     }
@@ -197,7 +197,7 @@ class ThinCopyTest {
     }
 
     @Test
-    void thinningExplainsNoMissingValueAndLeavesValuesErasable() throws IOException {
+    void spaceReclamationExcusesNoMissingValueAndKeepsValuesErasable() throws IOException {
         age(24, 3, 70_000);
         MemoryFileSystem files = new MemoryFileSystem();
         try (BlockDb member = BlockDb.openMember(MEMBER, options(files));

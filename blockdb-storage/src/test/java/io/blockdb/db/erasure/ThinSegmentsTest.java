@@ -277,7 +277,7 @@ class ThinSegmentsTest {
     }
 
     @Test
-    void aThinAndAWholeMemberMakeTheSameBlocks() throws IOException {
+    void membersWithAndWithoutReclaimedSpaceProduceIdenticalBlocks() throws IOException {
         try (BlockDb db = filled(options(disk), 4, 30_000)) {
             db.retention().eraseDue();
         }

@@ -256,7 +256,7 @@ class IndexDamageTest {
     }
 
     @Test
-    void aManifestWithoutItsFilesIsStillEvidence() throws IOException {
+    void aManifestWithoutItsSstablesStillRevealsLostBlocks() throws IOException {
         for (String name : files(".sst")) {
             disk.delete(INDEX.resolve(name));
         }

@@ -219,7 +219,7 @@ class LedgerVolumeTest {
     @Test
     @Tag("posix")
     @DisabledOnOs(OS.WINDOWS)
-    void aHistoryWhoseLedgerCannotMoveIsNotGivenUp(@TempDir Path temp) throws IOException {
+    void abandoningAHistoryFailsWithoutChangesIfTheLedgerIsASymlink(@TempDir Path temp) throws IOException {
         Path root = temp.resolve("member");
         BlockDb.open(root, Options.defaults()).close();
         Files.createSymbolicLink(root.resolve("ledger"), Files.move(root.resolve("ledger"), temp.resolve("volume")));

@@ -94,7 +94,7 @@ class OrderedEncodingTest {
     }
 
     @Test
-    void whatIsBehindAPrefix() {
+    void prefixSuccessorIsTheFirstKeyAfterAllKeysWithThePrefix() {
         assertEquals("[1, 3]", Arrays.toString(OrderedEncoding.prefixSuccessor(new byte[] {1, 2})));
         assertEquals("[2]", Arrays.toString(OrderedEncoding.prefixSuccessor(new byte[] {1, -1})));
         assertNull(OrderedEncoding.prefixSuccessor(new byte[] {-1}));

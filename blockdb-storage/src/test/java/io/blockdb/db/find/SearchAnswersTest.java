@@ -195,7 +195,7 @@ class SearchAnswersTest {
     }
 
     @Test
-    void datesAreSearchedButClaimNothing() throws IOException {
+    void aUniqueTimeIndexFindsPlainDatesButAllowsDuplicatesOfThem() throws IOException {
         db.createUniqueIndex(BANK, "by_day", "d:time", "");
         put("{'d':'2026-03-31'}", "{'d':'2026-03-31'}", "{'d':'2026-03-31T09:30:00'}", "{'d':'2026-04-01T00:00:00Z'}");
 

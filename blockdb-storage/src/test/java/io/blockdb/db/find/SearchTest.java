@@ -90,7 +90,7 @@ class SearchTest {
     }
 
     @Test
-    void seesOneMoment() throws IOException {
+    void aSearchSeesOnlyItsSnapshot() throws IOException {
         Snapshot before = db.snapshot();
         put(1, 2, 100);
         db.delete(INVOICES, "i4".getBytes(UTF_8));

@@ -47,7 +47,7 @@ class ScanBeyondMemoryTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Tag("posix")
-    void aScanIsExpectedToBeAsLongAsTheLast(boolean erasable) throws IOException {
+    void aScanPrefetchesAccordingToTheLengthOfThePreviousScan(boolean erasable) throws IOException {
         files.setCacheBytesMax(1);
         try (BlockDb db = BlockDb.open(
                 Workload.ROOT,

@@ -296,7 +296,7 @@ class ReadOnlyTest {
     }
 
     @Test
-    void aLockThatCannotBeHadIsGoneWithout(@TempDir Path data) throws IOException {
+    void aReadOnlyOpenWorksWithoutALockFileAndCreatesNone(@TempDir Path data) throws IOException {
         Options options = Options.defaults().withDiskReserve(0);
         try (BlockDb db = BlockDb.open(data, options)) {
             fill(db, 0, 10);

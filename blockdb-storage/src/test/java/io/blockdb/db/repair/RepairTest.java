@@ -434,7 +434,7 @@ class RepairTest {
     }
 
     @Test
-    void theEndOfTheLedgerNeedsEvidence() throws IOException {
+    void theLastBlockIsNotRepairedFromABackupIfNothingConfirmsIt() throws IOException {
         int height = frames.size() - 1;
         damageBlock(height);
         // Nothing proves any more which block was the last, so the blocks of the copy cannot be confirmed.
@@ -485,7 +485,7 @@ class RepairTest {
     }
 
     @Test
-    void onlyARepairOfTheLastBlockIsABreak() throws IOException {
+    void onlyARepairOfTheLastBlockWritesARecordingGap() throws IOException {
         int last = frames.size() - 1;
         for (int height : List.of(1, last)) {
             assertEquals(List.of(), BreaksFile.read(files, Workload.ROOT));

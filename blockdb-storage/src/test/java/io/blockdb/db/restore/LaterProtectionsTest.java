@@ -26,7 +26,7 @@ final class LaterProtectionsTest {
             Grant.of(Role.WRITER, ONE));
 
     @Test
-    void everySystemTableSaysWhatARestoreCarries() throws IllegalAccessException {
+    void everySystemTableHasAReaderForLaterProtections() throws IllegalAccessException {
         Set<TableName> tables = new TreeSet<>(SystemTables.KNOWN);
         for (Field field : SystemTables.class.getFields()) {
             if (field.get(null) instanceof TableName table) {

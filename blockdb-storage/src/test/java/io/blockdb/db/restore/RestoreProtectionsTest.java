@@ -120,7 +120,7 @@ final class RestoreProtectionsTest {
     }
 
     @Test
-    void everyHoldStandsThatStoodThenOrLater() throws IOException {
+    void aRestoreKeepsEveryLegalHoldActiveAtOrAfterTheRestorePoint() throws IOException {
         begin(1);
         place("released", "a");
         place("erased", "key-");
@@ -162,7 +162,7 @@ final class RestoreProtectionsTest {
     }
 
     @Test
-    void atTheLimitReleasedHoldsGiveWay() throws IOException {
+    void releasedLegalHoldsAreDroppedFirstAtTheHoldLimit() throws IOException {
         begin(1);
         db.shard()
                 .define(
@@ -254,7 +254,7 @@ final class RestoreProtectionsTest {
     }
 
     @Test
-    void keysEndAsInTheBackupOnceOneIsRetired() throws IOException {
+    void laterKeyChangesAreCarriedOverOnlyOnceAKeyIsRetired() throws IOException {
         begin(1);
         cut();
         db.prepareKey("");
@@ -271,7 +271,7 @@ final class RestoreProtectionsTest {
     }
 
     @Test
-    void aTheftBecomesAnEntryOfItsShardAtOnce() throws IOException {
+    void aRestoreRecordsACompromisedKeyInItsShardImmediately() throws IOException {
         begin(2);
         cut();
         BlockDb second = scene.shards.get(1);
@@ -288,7 +288,7 @@ final class RestoreProtectionsTest {
     }
 
     @Test
-    void theNoteGivesEachShardTheBreaksThatConcernItsBlocks() throws IOException {
+    void aRestoreGivesEachShardTheRecordingGapsThatAffectItsBlocks() throws IOException {
         begin(2);
         BlockDb second = scene.shards.get(1);
         Break earlier = Break.after(Break.Kind.RECOVERED, second.engine().pointAt(1), scene.now());

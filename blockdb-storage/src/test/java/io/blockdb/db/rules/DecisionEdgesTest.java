@@ -169,7 +169,7 @@ class DecisionEdgesTest {
     }
 
     @Test
-    void aRefusedBatchLeavesNoLevelBehind() throws IOException {
+    void aRejectedBatchDoesNotRaiseTheFeatureVersion() throws IOException {
         Ask refused = ask(new Operation.RaiseLevel(RetentionTable.LEVEL, "w")).delete("t", "absent");
         EngineFixture.refused(Reason.LEVEL_CONFLICT, List.of(0), last(refused, ask(hold("h"))));
     }
@@ -223,7 +223,7 @@ class DecisionEdgesTest {
     }
 
     @Test
-    void aSweepNamesTheRuleInForce() throws IOException {
+    void aSweepIsRejectedUnlessItRefersToTheCurrentRetentionRule() throws IOException {
         raise(RetentionTable.LEVEL);
         long rule =
                 engine.commits(ask(new Operation.SetRetention(TABLE, 0, 60))).sequence();

@@ -244,7 +244,7 @@ class LimitsTest {
     }
 
     @Test
-    void anUnbornDatabaseStaysUnbornUntilItIsFounded() throws IOException {
+    void aDatabaseWithoutAGenesisBlockIsEmptyAndRejectsWritesUntilInitialized() throws IOException {
         try (EngineFixture unborn = EngineFixture.unborn()) {
             assertNull(unborn.db.get(Ask.bytes("k")));
             assertEquals(0, unborn.db.stats().blocks());

@@ -110,7 +110,7 @@ class PartRulesTest {
     }
 
     @Test
-    void aPartIsWrittenWhenItEnds() throws IOException {
+    void preparedWritesAreAppliedOnlyWhenThePartCommits() throws IOException {
         Ask part = prepare(
                 "x",
                 put("a").create("new", TablePolicy.VERSIONED, false)
@@ -149,7 +149,7 @@ class PartRulesTest {
     }
 
     @Test
-    void aStepTakesOnlyWhatFitsIt() throws IOException {
+    void malformedTwoPhaseCommitStepsAreRejected() throws IOException {
         engine.commits(prepare("x", put("a")));
         for (Ask ask : List.of(
                 end("unknown"),

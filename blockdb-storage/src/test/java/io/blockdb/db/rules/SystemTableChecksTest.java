@@ -155,7 +155,7 @@ class SystemTableChecksTest {
     }
 
     @Test
-    void theMarksOfASweepAreInOrder() throws Exception {
+    void sweepProgressWithSequencesOutOfOrderIsReported() throws Exception {
         for (int[] marks : new int[][] {{-2, 1, 2}, {1, 1, 2}, {0, 3, 2}, {0, 1, 10}}) {
             says(
                     "expected -1 <=",

@@ -41,7 +41,7 @@ class WriteOnceRulesTest {
     }
 
     @Test
-    void theSameValueIsTheSameWrite() throws IOException {
+    void repeatingAPutOfTheSameValueReturnsTheOriginalCommit() throws IOException {
         Commit first = engine.commits(put("k", "v"));
         assertEquals(2, first.sequence());
         assertEquals(1, first.height());

@@ -18,7 +18,7 @@ class MergeProgressTest {
     }
 
     @Test
-    void aMergeIsLateByWhatTheWritersAreAheadOfIt() {
+    void mergeLatenessGrowsWithTheWritesAheadOfTheMerge() {
         assertEquals(0, progress.lateSeconds(SIZE, SIZE + SIZE / 64, 110));
         assertEquals(10, progress.lateSeconds(SIZE, SIZE + SIZE / 32, 110));
         assertEquals(30, progress.lateSeconds(SIZE, SIZE + SIZE / 10, 110));

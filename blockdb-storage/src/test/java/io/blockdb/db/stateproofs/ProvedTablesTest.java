@@ -210,7 +210,7 @@ class ProvedTablesTest {
     }
 
     @Test
-    void askingDoesNotMakeTheLedgerGrow() throws Exception {
+    void requestingProofsAddsNoBlocks() throws Exception {
         try (BlockDb db = open(files)) {
             createProved(db);
             fill(db, 0, 3);

@@ -136,7 +136,7 @@ class TailTest {
     }
 
     @Test
-    void aRootThatIsDueEndsTheTail() throws Exception {
+    void theTailIsReplacedByANewStateRootOnceOneIsDue() throws Exception {
         fill(db, 10, 12);
         assertEquals("v", get("k10"));
         assertNotNull(sent.tail());

@@ -83,7 +83,7 @@ final class DisasterTest {
         "ALONE,   FOUND_LATER, END",
         "SHARDS,  SAVED,       PAST",
     })
-    void proofsGoOn(Setup setup, Keys keys, Until until) throws Exception {
+    void proofsWorkAfterDisasterRecovery(Setup setup, Keys keys, Until until) throws Exception {
         recover(setup, keys, until);
     }
 
@@ -108,7 +108,7 @@ final class DisasterTest {
         "CLUSTER_WITH_SHARDS, LOST,        PAST",
         "CLUSTER_WITH_SHARDS, FOUND_LATER, END",
     })
-    void proofsGoOnAfterTheOtherDisasters(Setup setup, Keys keys, Until until) throws Exception {
+    void proofsWorkAfterTheOtherDisasters(Setup setup, Keys keys, Until until) throws Exception {
         recover(setup, keys, until);
     }
 

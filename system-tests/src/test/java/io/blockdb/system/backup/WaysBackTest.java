@@ -71,7 +71,7 @@ final class WaysBackTest {
 
     @ParameterizedTest(name = "{0} with {1} shards")
     @CsvSource({"TO_THE_PAST, 1", "COPY, 1", "SALVAGE, 1"})
-    void protectionsHold(Way way, int shards) throws Exception {
+    void protectionsSurviveARestore(Way way, int shards) throws Exception {
         writeEarlyState(shards);
         for (Protection protection : Protection.values()) {
             tighten(protection);
@@ -89,8 +89,8 @@ final class WaysBackTest {
     @Tag("full")
     @ParameterizedTest(name = "{0} with {1} shards")
     @CsvSource({"TO_THE_END, 1", "TO_THE_PAST, 2", "SALVAGE, 2", "CHOOSE, 2", "LOST_SHARD, 2"})
-    void protectionsHoldOnTheOtherWays(Way way, int shards) throws Exception {
-        protectionsHold(way, shards);
+    void protectionsSurviveTheOtherKindsOfRestore(Way way, int shards) throws Exception {
+        protectionsSurviveARestore(way, shards);
     }
 
     @Test

@@ -56,7 +56,7 @@ final class AnchorsIT {
 
     @Test
     @Tag("soak")
-    void alsoByARealBucket() throws Exception {
+    void aRewrittenHistoryIsDetectedWithARealBucket() throws Exception {
         walk(Seaweed.shared());
     }
 

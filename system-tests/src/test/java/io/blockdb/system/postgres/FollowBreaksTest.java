@@ -186,7 +186,7 @@ final class FollowBreaksTest extends FollowFixture {
     }
 
     @Test
-    void noUserCanPassForTheFollower() throws Exception {
+    void noUserCanImpersonateTheConnector() throws Exception {
         sync("t");
         query(
                 "SELECT pg_logical_emit_message(true, 'blockdb', '{\"user\":\"the follower\",\"reference\":\"repair\"}'); DELETE FROM t");

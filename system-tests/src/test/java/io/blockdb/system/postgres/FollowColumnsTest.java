@@ -116,7 +116,7 @@ class FollowColumnsTest extends FollowFixture {
     }
 
     @Test
-    void aLaterChoiceChangesTheRecordsUnderNobodysName() throws Exception {
+    void excludingAColumnLaterRepairsTheRecordedRows() throws Exception {
         says(0, "the columns [password] of public.users may hold secrets", follow("--once -t users"));
         says(0, "repaired 2 rows", follow("--once --exclude users.password"));
         assertEquals(

@@ -129,7 +129,7 @@ class FollowFailoverTest extends FollowFixture {
 
     @Test
     @Tag("full")
-    void aSwitchBackMeetsTheOldSlot() throws Exception {
+    void aSwitchBackToThePrimaryWithTheOldSlotResumesCapture() throws Exception {
         PostgresProcess first = postgres;
         try (PostgresProcess second = standbyWithoutSlot()) {
             sync("t");
@@ -222,7 +222,7 @@ class FollowFailoverTest extends FollowFixture {
     }
 
     @Test
-    void aSpareSurvivesARestart() throws Exception {
+    void aWaitingSecondConnectorTakesOverAfterAPostgresRestart() throws Exception {
         sync("t");
         // This session stands for the first follower, whose lock the restart ends.
         query("SELECT pg_advisory_lock(%s, %s)"

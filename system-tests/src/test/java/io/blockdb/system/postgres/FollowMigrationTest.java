@@ -45,7 +45,7 @@ class FollowMigrationTest extends FollowFixture {
     }
 
     @Test
-    void theMarkEndsTheReferenceAndASearchIgnoresIt() throws Exception {
+    void theMigrationMarkIsAppendedToTheReferenceAndIgnoredBySearches() throws Exception {
         sync("t");
         by("eve\",\"reference\":\"T-0 " + MARK, "UPDATE t SET v = 'e' WHERE id = 3");
         once();

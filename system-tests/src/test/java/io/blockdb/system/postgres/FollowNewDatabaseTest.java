@@ -133,7 +133,7 @@ class FollowNewDatabaseTest extends FollowFixture {
 
     @Test
     @Tag("full")
-    void bothHoldWithShards() throws Exception {
+    void importedTransactionsAndErasedRowsBehaveTheSameWithShards() throws Exception {
         shards = 3;
         anImportedTransactionIsNotShownWithTheValuesOfTheImport();
         anErasedRowStaysErasedUntilItIsDeleted();

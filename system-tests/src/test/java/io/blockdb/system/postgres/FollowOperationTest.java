@@ -245,7 +245,7 @@ class FollowOperationTest extends FollowFixture {
 
     @Test
     @Tag("full")
-    void eachLossOfTheLogStopsTheFollowerUntilARepair() throws Exception {
+    void eachLossOfTheSlotOrPublicationStopsTheConnectorUntilARepair() throws Exception {
         sync("t");
         awaitIdleSlots();
         query("SELECT pg_drop_replication_slot('" + SLOT + "')");

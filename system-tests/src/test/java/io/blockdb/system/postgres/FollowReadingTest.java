@@ -99,7 +99,7 @@ class FollowReadingTest extends FollowFixture {
 
     @Test
     @Tag("full")
-    void bothWorkWithShards() throws Exception {
+    void transactionsAndSourceTimesAreShownWithShards() throws Exception {
         useShards();
         aTransactionIsShownAcrossItsTables();
         theTimeOfTheSourceIgnoresAnOutage();

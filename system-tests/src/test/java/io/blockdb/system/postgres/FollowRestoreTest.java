@@ -77,7 +77,7 @@ class FollowRestoreTest extends FollowFixture {
     }
 
     @Test
-    void theSameIdInANewServerDoesNotMeanTheSameNumbers() throws Exception {
+    void equalTableOidsInANewServerDoNotImplyEqualColumnNumbers() throws Exception {
         String ids = "SELECT 't'::regclass::oid, 'users'::regclass::oid";
         moveToNewServer();
         String before = query(ids);

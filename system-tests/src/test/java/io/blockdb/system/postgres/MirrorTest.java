@@ -470,7 +470,7 @@ class MirrorTest {
 
     @Test
     @Tag("full")
-    void withShardsEachLedgerMayHaveComeFirst() throws Exception {
+    void theCheckAcceptsEitherOrderOfColumnTypesFromDifferentShards() throws Exception {
         stop();
         serve("shards", Map.of("server.port", Integer.toString(Ports.reserveForMember()), "cluster.shards", "3"));
         create("t");

@@ -184,7 +184,7 @@ final class PreviousReleaseIT {
     }
 
     @Test
-    void packsItsDatabaseWhenToldAndThenItReadsOrRefusesThat() throws Exception {
+    void thePreviousReleaseReadsOrCleanlyRejectsItsDatabaseAfterCompression() throws Exception {
         session(
                 previous,
                 "-d data",

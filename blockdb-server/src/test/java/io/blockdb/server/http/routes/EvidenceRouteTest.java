@@ -161,7 +161,7 @@ public class EvidenceRouteTest {
 
     @Test
     @Tag("full")
-    void alsoInAnotherShardThanThatOfThePrincipals() throws Exception {
+    void evidenceObeysPermissionsInAShardWithoutThePrincipals() throws Exception {
         Callers as = callers(temp.resolve("node0"));
         try (ShardedServers cluster = new ShardedServers(temp, 2, AUTH)) {
             eachGetsWhatItMaySee(cluster.member(0), as, cluster.key("t", "k", 1));

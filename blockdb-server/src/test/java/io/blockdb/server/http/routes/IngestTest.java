@@ -205,7 +205,7 @@ class IngestTest {
     }
 
     @Test
-    void noAnswerSaysLaterAfterAWrite() throws Exception {
+    void aPartlyWrittenRequestGets504InsteadOf429() throws Exception {
         String bad = "x".repeat(1000);
         assertCounts("refused 1", keeping(bad));
         await("earlier requests have ended", () -> server.memory.taken() == 0);
@@ -313,7 +313,7 @@ class IngestTest {
     }
 
     @Test
-    void aLockedKeyIsWorthSendingAgain() throws IOException {
+    void aLockedKeyGetsARetryable503() throws IOException {
         send(A);
         server.fail(new StoreException(ErrorCode.LOCKED, "the key is locked"), true);
         try {
@@ -514,7 +514,7 @@ class IngestTest {
 
     @Test
     @Tag("full")
-    void aSlowBodyIsWorthSendingAgain(@TempDir Path directory) throws IOException {
+    void aBodyTimeoutGetsARetryable503(@TempDir Path directory) throws IOException {
         try (RunningServer slow = new RunningServer(directory, Map.of("limits.body_timeout", "100ms"))) {
             Answer answer = slow.raw("POST /api/v1/ingest/t?key=id HTTP/1.0\r\nContent-Length: 9\r\n\r\n{");
             assertEquals(503, answer.status(), answer::toString);

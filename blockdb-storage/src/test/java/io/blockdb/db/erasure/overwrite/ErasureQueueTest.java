@@ -29,7 +29,7 @@ class ErasureQueueTest {
     }
 
     @Test
-    void nothingIsPublishedBeforeItsMissingValuesAreExplained() {
+    void blocksWithMissingValuesArePublishedOnlyAfterTheirErasuresArrive() {
         int published = 0;
         for (int history = 0; history < 300; history++) {
             published += publicationsInRandomHistory();
@@ -92,7 +92,7 @@ class ErasureQueueTest {
     }
 
     @Test
-    void aStepWaitsForAGroupUnlessItIsFullOrAwaited() throws Exception {
+    void erasuresAreBatchedUntilTheBatchIsFullOrACallerWaits() throws Exception {
         ErasureQueue queue = new ErasureQueue();
         queue.applied(1, 0);
         assertFalse(queue.isGathering());

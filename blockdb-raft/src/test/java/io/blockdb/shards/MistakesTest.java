@@ -169,7 +169,7 @@ final class MistakesTest extends WithThreeShards {
     }
 
     @Test
-    void aLivingCoordinatorLosesAgainstWhoeverAsksTheHomeFirst() throws IOException {
+    void anAbortRecordedAtTheHomeRejectsALateCommit() throws IOException {
         TwoPhaseCoordinator slow = shards.over((call, delivery) -> {
             if (call.equals("decide 2")) {
                 assertFalse(shards.coordinator

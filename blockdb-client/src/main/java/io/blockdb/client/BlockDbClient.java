@@ -107,8 +107,8 @@ public final class BlockDbClient implements AutoCloseable {
 
     /**
      * Writes a value under a key, and waits until the write is durable. In a write-once table, putting the same value
-     * again returns the original commit, provided that the caller may read the table. Otherwise it is rejected as a
-     * duplicate key, so that values cannot be guessed.
+     * again returns the original commit, provided that the caller may read the table. For any other caller the put is
+     * rejected as a duplicate key, so that the caller cannot test guesses of the value.
      *
      * @throws RefusedException if the server rejects the write, for example because a write-once key already has
      *     another value ({@link RefusedException#isDuplicateKey}). Nothing was written

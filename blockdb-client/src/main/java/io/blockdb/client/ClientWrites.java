@@ -42,7 +42,7 @@ final class ClientWrites {
 
     /**
      * Creates the write path of a client. Both {@code keys} and {@code trusted} are null if the client has no verifier
-     * keys, and so writes to whichever database the server has.
+     * keys. The client then writes to whichever database the server has.
      */
     ClientWrites(ClientCallExecutor runner, @Nullable Keyring keys, @Nullable TrustedDatabase trusted) {
         this.runner = runner;
@@ -101,8 +101,9 @@ final class ClientWrites {
     }
 
     /**
-     * Notes a commit so that later proved reads must include it, and checks that its ledger belongs to the client's
-     * database. The write has already happened, so a check that cannot reach the server does not fail it.
+     * Notes a commit so that later proved reads must include it, and checks that the commit's ledger belongs to the
+     * client's database. The write has already happened, so the future does not fail merely because that check cannot
+     * reach the server.
      */
     CompletableFuture<Commit> checked(Commit commit) {
         if (trusted == null) {

@@ -66,8 +66,10 @@ public final class Diff implements Iterable<RecordChange> {
 
     /**
      * Fetches the server's warnings about what it cannot search, such as an author name that the caller may not look
-     * up. If there are any, records may be missing from the diff. With an author filter, this reads all pages, and so
-     * costs as much as {@link #totals}, because any page may omit entries of several users.
+     * up. If there are any, records may be missing from the diff.
+     *
+     * <p>With an author filter, any page may warn that it omits entries that are attributed to several users. This
+     * method then reads all pages, and costs as much as {@link #totals}.
      */
     public List<String> warnings() {
         if (query.authors().isEmpty()) {

@@ -102,8 +102,8 @@ public record FileDigest(String sha256, long size, String name) {
      * Writes this file's {@link #json} under a key. If a write-once key already records the same contents, even with
      * another file name, returns the original commit.
      *
-     * @throws RefusedException if a write-once key has another value, or if it has another file name and the caller may
-     *     not read it
+     * @throws RefusedException if a write-once key has another value. That includes the same contents under another
+     *     file name if the caller may not read the key
      */
     public Commit record(BlockDbClient client, Key key) {
         try {

@@ -45,7 +45,8 @@ record HttpTransport(
     public CompletableFuture<ApiResponse> exchange(URI server, ApiRequest request, @Nullable String token) {
         CompletableFuture<HttpResponse<byte[]>> sent =
                 send(server, request, token, head -> new BoundedBody(answerLengthMax));
-        // Set the timeout on a second future: the exchange is aborted only if the original future is cancelled.
+        // Apply the timeout to a second future, which then cancels the first. The JDK aborts the exchange only if its
+        // own future is cancelled, not if that future times out.
         CompletableFuture<ApiResponse> read = new CompletableFuture<>();
         CompletableFuture<?> unused = sent.whenComplete((response, failure) -> {
             if (failure == null) {

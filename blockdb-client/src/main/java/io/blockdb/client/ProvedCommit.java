@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * The result of a verified write, which is proved to be in the ledger. The positions come from the checked proofs, not
  * from the server's acknowledgement.
  *
- * @param entries the position of each put and delete, in the order in which they were sent. A transaction has one for
- *     each key, except for a key that was absent and that it put and then deleted
+ * @param entries the position of each put and delete, in the order in which they were sent. A transaction has one
+ *     position for each key. It has none for a previously absent key that it put and then deleted
  * @param transaction the id to pass to {@link BlockDbClient#bundle}; null for a batch within one ledger
  * @param verdict the keys that signed the proofs, and what remains unproved
  */

@@ -72,7 +72,9 @@ public final class Transaction implements AutoCloseable {
         this.verified = null;
     }
 
-    /** Begins a transaction on the server whose writes are verified when it commits. */
+    /**
+     * Begins a verified transaction on the server. When it commits, {@code verified} checks the proofs of its writes.
+     */
     Transaction(ClientCallExecutor runner, Author onBehalfOf, WriteCheck verified) {
         String nonce = WriteCheck.newNonce();
         this.runner = runner;

@@ -179,9 +179,11 @@ public final class TrustedLedger {
     }
 
     /**
-     * Checks a checkpoint's signatures and its consistency with the remembered one, and remembers it if it is newer. An
-     * older checkpoint is accepted only if it is at least as new as {@code before}: a concurrent call then advanced the
-     * remembered one, so the response was not stale. Throws in all other cases.
+     * Checks a checkpoint's signatures and its consistency with the remembered checkpoint, and remembers it if it is
+     * newer. Throws if a check fails.
+     *
+     * <p>A checkpoint older than the remembered one is accepted only if it is at least as new as {@code before}. In
+     * that case a concurrent call has advanced the remembered checkpoint, and the response was not stale.
      *
      * @param before the checkpoint that was remembered when {@code received} was requested; null if there was none
      * @hidden
@@ -236,8 +238,8 @@ public final class TrustedLedger {
         try {
             keys.verify(received);
         } catch (ProofException e) {
-            // One invalid signature makes a note invalid, but a valid one beside it may still prove that its key signed
-            // two histories.
+            // One invalid signature makes a checkpoint invalid. But another, valid signature on it may still prove that
+            // a key signed two histories.
             Checkpoint remembered = remembered();
             List<VerifierKey> convicted = remembered == null ? List.of() : keys.convicted(remembered, received);
             if (remembered != null && !convicted.isEmpty()) {

@@ -36,8 +36,8 @@ public record Verdict(List<VerifierKey> keys, Map<LedgerId, Long> heights, Set<C
          */
         TIME("The time is unproved: the server has chosen the block."),
         /**
-         * The block for the requested timestamp is the newest that the server has shown, so the server may be hiding a
-         * later block from before that time.
+         * The block chosen for the requested timestamp is the newest block that the server has shown. No later block
+         * proves that it was the last one before that time, so the server may be hiding another.
          */
         LAST_BLOCK("No later block was shown."),
         /**
@@ -57,8 +57,8 @@ public record Verdict(List<VerifierKey> keys, Map<LedgerId, Long> heights, Set<C
         /** A state proof shows what was written, but only the server asserts that no further values were erased. */
         ERASURES("Not proved: that no further value was erased."),
         /**
-         * Expiry depends on the time of the block at which the state was read, and that time is not proved, because the
-         * block was given by its height.
+         * The read named a block by its height, so that block's timestamp is not proved. The timestamp determines which
+         * records had expired.
          */
         EXPIRY("Not proved: the time of the block, which decides what had expired."),
         /**
@@ -67,18 +67,18 @@ public record Verdict(List<VerifierKey> keys, Map<LedgerId, Long> heights, Set<C
          */
         GAPS("Not proved: what the conditions would say about the values that they could not compare."),
         /**
-         * A transaction put and then deleted a key, which left no entry, and no state proof shows that the key was
-         * absent.
+         * A transaction put and then deleted a key, and the ledger has no entry for either. That is correct only if the
+         * key was absent before, and no state proof shows that it was.
          */
         DELETES("Not proved: a delete that has no entry. That its key was absent is the server's word."),
         /**
-         * The server did not show the entry that precedes the batch, which it must hide from a caller without
-         * permission to read it. The batch could therefore contain additional writes.
+         * The server did not show the entry before the batch, as happens if the caller may not read that entry. Only
+         * that entry proves where the batch begins, so the batch could contain additional writes.
          */
         OTHER_WRITES("Not proved: that the batch has no other writes."),
         /**
          * A proved diff was filtered by an author's name, and skipped changes of other principals. Receipts contain
-         * only principals' ids, so nothing proves that none of them has that name.
+         * only principals' ids, so nothing proves that none of those principals has that name.
          */
         AUTHOR("Not proved: that no principal has this name. Give the principal's id, or /NAME for an end user.");
 

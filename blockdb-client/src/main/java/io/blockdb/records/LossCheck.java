@@ -34,11 +34,13 @@ record LossCheck(Markers markers, long source, LastMove before) {
     void run() {
         String prefix = SourceRecords.LOSS_PREFIX + source + "/" + before.moves() + "/";
         if (markers.lacksAny(before.ids())) {
-            // A restored source reuses move counts, so the key also includes a row id.
+            // Include a row id in the gap's key. The count of moves (deletes of delivered rows) is not unique, because
+            // a restored source reuses counts.
             recordLoss(prefix + before.ids().get(0));
             throw Markers.loss();
         }
-        // The operator may have accepted the loss before a relay recorded it, or have restored the ledger again.
+        // Record an accepted loss that has no recording gap in the ledger. The operator may have accepted it before a
+        // relay recorded it, or have restored the ledger again.
         if (before.acceptsLoss()
                 && markers.ledger().last(Markers.key(prefix), 1).isEmpty()) {
             recordLoss(prefix + "accepted");
@@ -67,9 +69,9 @@ record LossCheck(Markers markers, long source, LastMove before) {
     }
 
     /**
-     * Returns the start of the recording gap: the minimum of each shard's newest surviving watermark, or the Unix epoch
-     * if a shard has none. One shard can be rolled back alone, and the others then keep watermarks that are no longer
-     * true.
+     * Returns the start of the recording gap: the earliest of the shards' newest surviving watermarks, or the Unix
+     * epoch if a shard has none. The earliest counts because one shard can be rolled back alone, and the other shards
+     * then keep later watermarks that are no longer true.
      */
     private Instant survivingWatermark() {
         int shards = markers.ledger().shards();

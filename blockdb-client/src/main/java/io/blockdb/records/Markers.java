@@ -57,8 +57,8 @@ record Markers(Backend ledger) {
                                 + TABLE.name(),
                         null);
             }
-            // Derive the id from the first key, so that a copy from before this write gets the same id. The relay then
-            // records a loss, instead of mistaking the copy for another ledger.
+            // Derive the id from the ledger's first public key, so that a copy of the ledger from before this write
+            // gets the same id. The relay then records a loss, instead of mistaking the copy for another ledger.
             UUID id = UUID.nameUUIDFromBytes(ledger.firstKey().toString().getBytes(StandardCharsets.UTF_8));
             writeOnce(List.of(), key, tagged(key, Map.of("id", id.toString())), Author.NONE);
             found = ledger.find(key);
@@ -124,7 +124,8 @@ record Markers(Backend ledger) {
         try {
             writeOnce(transaction.writes(), key, marker(key, transaction.time(), row.notes()), transaction.author());
         } catch (LedgerException failure) {
-            // Conditional writes come from a comparison with the ledger, which the next attempt must redo.
+            // Do not retry a batch with conditions here. It comes from a comparison with the ledger, which the next
+            // attempt must redo.
             if (failure.reason() != Reason.REFUSED
                     || transaction.writes().stream().anyMatch(write -> write.expected() != null)) {
                 throw failure;
@@ -160,7 +161,8 @@ record Markers(Backend ledger) {
         try {
             ledger.write(withMarker(writes, marker, value), author);
         } catch (LedgerException failure) {
-            // A duplicate batch can be rejected for another reason first. Only the marker shows whether it was written.
+            // A batch that was already written may be rejected for a reason other than its marker's condition. So look
+            // up the marker to see whether the batch was written.
             boolean refused = failure.reason() == Reason.CONFLICT || failure.reason() == Reason.REFUSED;
             if (!refused || ledger.find(marker).isEmpty()) {
                 throw failure;
@@ -169,7 +171,8 @@ record Markers(Backend ledger) {
     }
 
     /**
-     * Records that a table receives its changes from a source, and the time of the first, unless that record exists.
+     * Records that a table receives its changes from a source, with the time of the first change. Does nothing if that
+     * record exists.
      *
      * @param id the record's key, which names the table and the source
      */

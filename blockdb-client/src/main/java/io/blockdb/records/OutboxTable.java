@@ -34,9 +34,9 @@ record OutboxTable(DataSource source) {
     private static final int INLINE_BYTES_MAX = SourceTransaction.BYTES_MAX / ROWS_MAX;
 
     /**
-     * The factor that packs two numbers into the column {@code moves}: it holds the source's id times this factor, plus
-     * the number of moves (deletes of delivered rows). The id thus needs no column of its own, and incrementing the
-     * count leaves it unchanged.
+     * The factor that packs two numbers into the column {@code moves}. The column holds the source's id times this
+     * factor, plus the number of moves (deletes of delivered rows). The id thus needs no column of its own, and
+     * incrementing the count leaves the id unchanged.
      */
     private static final long MOVES_PER_ID = 100_000_000_000L;
 
@@ -149,8 +149,8 @@ record OutboxTable(DataSource source) {
     }
 
     /**
-     * Reads the oldest committed rows from one snapshot, in {@code seq} order and without skipping any. It keeps no
-     * position and always starts at the lowest {@code seq}, because that row may have committed last.
+     * Reads the oldest committed rows from one snapshot, in {@code seq} order and without skipping any. It does not
+     * resume where the last read ended, because a row with a lower {@code seq} may commit later.
      */
     Rows read() {
         return transact("read blockdb_outbox", connection -> {
@@ -231,8 +231,8 @@ record OutboxTable(DataSource source) {
 
     /**
      * Deletes delivered rows, and stores the ids of the newest markers, in one transaction. This is a compare-and-swap
-     * on the move count: if another relay has moved rows since {@code before} was read, its ids may be newer, so this
-     * method does nothing and returns false.
+     * on the count of such deletes. If another relay has deleted rows since {@code before} was read, that relay's
+     * marker ids may be newer, so this method does nothing and returns false.
      */
     boolean delete(long sourceId, List<Row> rows, LastMove before, List<String> ids) {
         return transact("update blockdb_outbox_target and delete from blockdb_outbox", connection -> {

@@ -297,8 +297,8 @@ final class RemoteBackend implements Backend {
     }
 
     /**
-     * Makes the server's current state durable, and only then looks up the keys. That order detects keys lost in a
-     * server restart that the client's retries have hidden.
+     * Makes the server's current state durable, and only then looks up the keys. A server restart may have lost keys,
+     * unnoticed because of the client's retries. In this order, every key that is found is durable.
      */
     @Override
     public List<Key> sync(List<Key> keys) {

@@ -148,7 +148,8 @@ final class RowComparison {
 
     /**
      * Adds a recording gap to the batch for each table with unrecorded changes. The gap starts when the table's last
-     * full comparison began, because that would have found any earlier change, or else at the Unix epoch.
+     * full comparison began, because that comparison would have found any earlier change. Without a comparison, the gap
+     * starts at the Unix epoch.
      */
     private void addGaps(String id) {
         unrecorded.forEach((table, keys) -> {

@@ -97,8 +97,8 @@ final class RowMover {
     }
 
     /**
-     * Returns the watermark: the time of the oldest row last seen pending, or the start of the last attempt that left
-     * none. It does not advance while either database hangs.
+     * Returns the watermark: the time of the oldest row that was last seen pending, or the start of the last attempt
+     * that left no row pending. It does not advance while either database hangs.
      */
     Instant completeUntil() {
         return completeUntil;
@@ -288,8 +288,8 @@ final class RowMover {
         if (!written.isEmpty()) {
             List<String> ids =
                     new ArrayList<>(sync(written.stream().map(Row::id).toList()));
-            // Recheck the previous markers: the client's retries can hide a restore since the loss check, and the
-            // delete overwrites these ids.
+            // Check the previous markers again, because the delete overwrites their ids. The ledger may have been
+            // restored since the loss check, and the client's retries would hide that.
             ids.addAll(before.ids());
             outbox.delete(sourceId(), written, before, requireKept(ids));
             moved.addAndGet(written.size());

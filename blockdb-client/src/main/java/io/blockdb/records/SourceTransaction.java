@@ -39,7 +39,8 @@ record SourceTransaction(Author author, Instant time, List<Write> writes) implem
 
     byte[] encode() {
         requireAtMost(WRITES_MAX, writes.size(), "writes");
-        // Check the size before encoding too, whose copies of a huge transaction could exhaust the heap.
+        // Check the size before encoding too, because encoding copies the data, and a huge transaction could exhaust
+        // the heap.
         requireAtMost(
                 BYTES_MAX, writes.stream().mapToLong(SourceTransaction::length).sum(), "bytes");
         byte[] json = JsonObjects.toBytes(Map.of(

@@ -126,8 +126,8 @@ public record ApiProblem(
     }
 
     /**
-     * Returns whether a BlockDB server reports that the requested entry does not exist. A missing route, ledger or
-     * point in time does not count, and is recognised by its {@link #reason}.
+     * Returns whether a BlockDB server reports that the requested entry does not exist. Errors for a missing route,
+     * ledger or point in time have the same code, but also a {@link #reason}, and give false.
      */
     public boolean isAbsence() {
         return code() == ErrorCode.NOT_FOUND && reason == null;

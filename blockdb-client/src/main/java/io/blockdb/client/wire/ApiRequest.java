@@ -68,7 +68,8 @@ public final class ApiRequest {
      */
     ApiRequest key(TableName table, byte[] key) {
         if (hasAdjacentSlashes(key)) {
-            // Leave the key unescaped, so that both copies of the longest key fit into a request.
+            // The key is sent twice here. Leave the copy in the path unescaped, so that even the longest key fits into
+            // a request.
             path.append('/').append(base64(key));
             with("_key", Base64.getUrlEncoder().encodeToString(key));
         } else {

@@ -126,8 +126,8 @@ public final class IdempotentWriter {
     }
 
     /**
-     * Checks that a rejection names only operations that were sent, and returns the failure to report. Otherwise the
-     * response must be for another request, so the outcome of this write is unknown.
+     * Checks that a rejection names only operations that were sent, and returns the failure to report. A rejection that
+     * names others must be for another request, so the outcome of this write is then unknown.
      */
     private static Throwable checkRejectedOperations(Throwable failure, List<Write> writes) {
         if (failure instanceof CallException rejection && rejection.problem() != null) {
@@ -173,10 +173,11 @@ public final class IdempotentWriter {
     }
 
     /**
-     * Resolves the ambiguous case in which a retry is rejected as a duplicate key, which an earlier attempt may itself
-     * have written. For an identical value, the server returns the original commit to a caller with read permission. So
-     * if a get of the key is permitted, the stored value differs and nothing was written. The returned future always
-     * fails.
+     * Determines whether a write is still in doubt after its retry was rejected as a duplicate key. An earlier attempt
+     * may itself have written that key. The returned future always fails.
+     *
+     * <p>A caller with read permission would have got the original commit for an identical value. So if a get of the
+     * key is permitted, the stored value differs and nothing was written.
      */
     private static <T> CompletableFuture<T> resolveDuplicateKey(
             CancellableOperation operation, Throwable failure, List<Write> writes) {

@@ -136,8 +136,10 @@ final class RetryingCall<T> implements Runnable, BiConsumer<ApiResponse, Throwab
     }
 
     /**
-     * Returns whether the ledger or the request's content caused a rejection, which implies that no earlier attempt has
-     * committed either. Without an idempotency key, "duplicate key" and "not found" do not count, because an earlier
+     * Returns whether a rejection implies that no earlier attempt has committed either, because the ledger or the
+     * request's content caused the rejection.
+     *
+     * <p>Without an idempotency key, "duplicate key" and "not found" do not imply that, because an earlier attempt's
      * put or delete may have caused them. A caller without read permission gets "duplicate key" even for an identical
      * value.
      */

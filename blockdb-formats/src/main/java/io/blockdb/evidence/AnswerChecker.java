@@ -76,8 +76,12 @@ final class AnswerChecker {
     }
 
     /**
-     * Checks that this ledger's section of the file has only entries that the period needs, and determines which of
-     * those entries belong to the result. For a filtered log, this reads the line {@code listed}.
+     * Checks the entries that the evidence file shows for this ledger, and records which of them are rows of the
+     * query's result. An entry that was overwritten before the queried period is rejected, unless its value was erased
+     * during that period.
+     *
+     * <p>If the query is a log with filters, this method also reads the file's {@code listed} line, which gives the
+     * sequences of the entries that match the filters.
      */
     void entries(List<Evidence.Revision> revisions) throws MalformedException, ProofException {
         for (List<Evidence.Revision> history : Answer.byKey(revisions).values()) {

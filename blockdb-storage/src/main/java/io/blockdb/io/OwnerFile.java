@@ -114,8 +114,9 @@ public final class OwnerFile implements Closeable {
     }
 
     /**
-     * Returns whether the system can distinguish this owner file from a later one with the same name. Windows cannot,
-     * but it never drops file locks either.
+     * Returns whether this process can detect that another writer has replaced the owner file. That requires a file key
+     * (such as an inode number), which Windows does not provide. Windows needs no such detection, because a process
+     * there cannot lose its lock on the data directory unnoticed.
      */
     boolean isIdentifiable() {
         return fileKey != null;

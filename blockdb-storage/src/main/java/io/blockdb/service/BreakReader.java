@@ -197,11 +197,12 @@ public final class BreakReader {
     }
 
     /**
-     * Combines the watermarks and recording gaps of all of a table's sources with the recording gaps of the ledgers.
+     * Returns how completely a table was recorded in the period. The result has the oldest watermark among the
+     * connectors and relays that write the table, all their recording gaps, and the ledgers' own gaps.
      *
-     * @param entriesOnly whether the watermark may cover only entries that are already in a ledger, as an evidence file
-     *     requires. An ordinary read also sees the writes of committed cross-shard transactions that are still prepared
-     *     in a shard
+     * @param entriesOnly true for an evidence file, whose watermark must cover only writes that are already ledger
+     *     entries. False for an ordinary read, which also sees the writes of a committed cross-shard transaction before
+     *     every shard has appended them
      */
     private Recording recording(TableName table, boolean entriesOnly) throws IOException {
         List<Recording> sources = sources(table, entriesOnly).getOrDefault(table.toString(), List.of());

@@ -51,13 +51,13 @@ public final class StateRows {
     /**
      * Creates an empty result for a query.
      *
-     * @param nowMicros the time against which expiry is checked
+     * @param now the time against which expiry is checked
      * @param erasuresChecked whether the caller has verified why each missing value is missing (erased or withheld)
      */
-    public StateRows(StateQuestion question, Instant nowMicros, boolean erasuresChecked) {
+    public StateRows(StateQuestion question, Instant now, boolean erasuresChecked) {
         this.erasuresChecked = erasuresChecked;
         this.question = question;
-        this.nowMicros = ChronoUnit.MICROS.between(Instant.EPOCH, nowMicros);
+        this.nowMicros = ChronoUnit.MICROS.between(Instant.EPOCH, now);
     }
 
     /**

@@ -43,8 +43,9 @@ record ChangeFormat(CliSession session, boolean showsValues, boolean ofEntries) 
     }
 
     /**
-     * Returns the state of a record's value after a change, such as {@code present}. Returns null for an erasure in
-     * {@code log}, which may concern an old value of a record that still exists.
+     * Returns the word that describes a record's value after a change, such as "present", "absent" or "erased". Returns
+     * null if the change is an erasure shown by the {@code log} command. Such an erasure may have destroyed only an old
+     * value, so it says nothing about the record's current value.
      */
     @Nullable
     String stateAfter(RecordChange change) {

@@ -180,7 +180,8 @@ public final class StatePager implements Iterator<ProvedPage> {
 
     private UnprovedException invalid(LedgerId id, ProofException cause, String evidence) {
         if (cause.step() == ProofException.Step.STATE) {
-            // If the ledger has forked, this throws the more informative conflict.
+            // The proof may have failed because the ledger was forked or rolled back. Check the newest checkpoint,
+            // which throws a more specific exception in those cases.
             trusted.present(id);
         }
         return UnprovedException.of("the proof of state is invalid: " + cause.getMessage(), evidence, cause);

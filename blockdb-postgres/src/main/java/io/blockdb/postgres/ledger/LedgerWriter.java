@@ -388,8 +388,14 @@ public final class LedgerWriter implements RowStore {
     }
 
     /**
-     * Writes one part of a table comparison, with the connector as author. The position {@code next} may change the
-     * state of the compared table.
+     * Writes one batch of rows from the initial load or the repair of a table, with the connector as author. Flushes
+     * all queued changes first.
+     *
+     * @param next the replication position to store with the rows. It includes the table's state, which may have
+     *     changed
+     * @param kind {@link Part#COPY} for an initial load, or {@link Part#REPAIR}
+     * @param number the batch's number within the load or repair, from 1
+     * @param complete whether this is the last batch
      */
     public void record(
             Position next,

@@ -307,8 +307,11 @@ public record TableState(
     }
 
     /**
-     * Returns the current names of the previously recorded columns that the selection {@code next} excludes, in this
-     * table or its replacement.
+     * Returns the current names of the columns that have been recorded so far, but that the column selection
+     * {@code next} excludes.
+     *
+     * @param table the PostgreSQL table as it is now. If it has replaced the captured table (its OID differs), columns
+     *     cannot be matched reliably, so the result also has excluded columns that only may have been recorded
      */
     public List<String> columnsLostIn(SourceTable table, ColumnChoice next) {
         if (!wasPublished()) {

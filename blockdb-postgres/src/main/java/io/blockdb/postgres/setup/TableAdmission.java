@@ -312,8 +312,12 @@ public final class TableAdmission {
     }
 
     /**
-     * Returns the columns that options may name: those in {@code definition}, plus any additional columns of
-     * {@code holder}. That is the table that now has the name, and will inherit the column selection.
+     * Returns the columns that {@code --columns} and {@code --exclude} may name for a captured table. These include the
+     * columns of a PostgreSQL table that has taken over the captured table's name, because that successor will inherit
+     * the column selection.
+     *
+     * @param definition the captured table's definition
+     * @param holder the PostgreSQL table that has the name now; null if there is none
      */
     private static List<SourceColumn> columnsWithSuccessor(SourceDefinition definition, @Nullable SourceTable holder) {
         List<SourceColumn> columns = new ArrayList<>(definition.numberedColumns());

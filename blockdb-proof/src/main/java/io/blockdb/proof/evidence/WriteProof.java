@@ -65,9 +65,12 @@ public record WriteProof(List<Bundle.Part> parts, @Nullable Receipt request, Lis
     }
 
     /**
-     * Reads the JSON field {@code start}, which proves where the write's batch begins. Returns a function that copies
-     * the field's {@code previous} entry and Merkle path into the proof's first part. They are sent separately because
-     * older clients reject a part that has {@code previous}.
+     * Reads the JSON field {@code start}, which proves where the write's batch begins. The field holds the ledger entry
+     * just before the batch ({@code previous}) and a Merkle range proof ({@code path}). Returns a function that copies
+     * a {@link Bundle.Part} with these two values filled in.
+     *
+     * <p>The values belong to the first of the proof's {@link #parts}. The server sends them in a separate field
+     * because older clients reject a part that contains {@code previous}.
      */
     private static UnaryOperator<Bundle.Part> readStart(JsonReader reader) throws MalformedException {
         byte[] previous = reader.field('{', "previous").bytes();

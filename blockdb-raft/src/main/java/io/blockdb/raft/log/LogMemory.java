@@ -25,9 +25,9 @@ public record LogMemory(long share) {
     private static final long ENTRIES_MAX = 50_000;
 
     /**
-     * The smallest heap share of a log, in bytes, at which logs are opened in parallel. Opening a log briefly needs up
-     * to five times the size of its longest entry, about 128 MB. With a share of this size, the whole heap has that
-     * much for every log.
+     * The smallest {@link #share}, in bytes, at which the Raft logs are opened in parallel. Opening one log briefly
+     * needs up to 128 MiB of heap, about five times the longest possible entry. The shares of all logs add up to 1/16
+     * of the heap, so a share of 8 MiB means that the heap has 128 MiB for each log.
      */
     private static final long PARALLEL_OPEN_SHARE = 8 << 20;
 

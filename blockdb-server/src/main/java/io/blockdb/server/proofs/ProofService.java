@@ -120,8 +120,9 @@ public final class ProofService {
      */
     public @Nullable Receipt receipt(LedgerTarget target, TableName table, byte[] key, long sequence, boolean cosigned)
             throws IOException {
-        // Only the value of an erasure entry names the table that it concerns, so the permission check must follow the
-        // read. A non-auditor must then get the same error for a missing erasure as for a forbidden one.
+        // The receipt of an erasure is visible to those who may read the table whose value was erased. That table is
+        // named only in the erasure entry's value, so permissions are checked after the entry is read. If there is no
+        // entry, a non-auditor gets the same permission error, which hides whether the erasure exists.
         boolean erasure = table.equals(ReceiptRights.ERASURES);
         if (!erasure) {
             requireReceipt(target.guard().now(), table, key, null);

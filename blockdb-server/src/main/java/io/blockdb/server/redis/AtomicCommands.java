@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param calls the commands, in order
  * @param watched the {@link Keyspace#version} of each watched key at the time of its {@code WATCH}
- * @param places null for a single command. For a transaction, the reply is an array, and running the commands fills in
- *     the byte offset of each element. Commands that access no keys run after the commit, so their elements are empty
- *     until then
+ * @param places the byte offset of each command's reply in the reply buffer, filled in as the transaction runs; null
+ *     for a single command. Commands that access no keys run only after the commit, and their replies are then inserted
+ *     at these offsets
  * @param onBehalfOf the end user and reference that are recorded with the writes
  */
 record AtomicCommands(List<RedisCall> calls, Map<RedisKey, Long> watched, int @Nullable [] places, Author onBehalfOf) {

@@ -135,8 +135,11 @@ public final class CutBackup {
     }
 
     /**
-     * Extends each shard's copy to the cut, given as block heights. Returns whether the copies have an erasure entry
-     * for each missing value and, if {@code mustSign} is set, are signed.
+     * Extends each shard's copy up to a cross-shard snapshot. Returns whether every copy is complete, which means that
+     * each value missing from the copy is explained by an erasure entry in it.
+     *
+     * @param cut the snapshot: for each shard, the height of the last block to copy
+     * @param mustSign whether a copy also needs a signed checkpoint to count as complete
      */
     private static boolean extend(List<ShardCopy> copies, List<Long> cut, boolean mustSign) throws IOException {
         for (int shard = 0; shard < copies.size(); shard++) {

@@ -37,7 +37,10 @@ public record BucketPolicy(
 
     private static final int LISTING_PAGE = 1000;
 
-    /** Creates a policy with a single clock, which lists as many pack files at once as one request returns. */
+    /**
+     * Creates a policy that uses {@code clock} as both the wall clock and the monotonic clock. Sets {@code listedPacks}
+     * to 1,000, the size of one page of an S3 listing.
+     */
     public BucketPolicy(Duration lock, InstantSource clock, int packSteps, int packBytes, int mergeCount) {
         this(lock, clock, packSteps, packBytes, mergeCount, LISTING_PAGE);
     }

@@ -15,11 +15,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the erased values from which a secondary index may still hold data: their sequences, which are kept out of new
- * SSTables, and the existing SSTables that must be rewritten without them.
+ * Tracks what must be purged from a secondary index after values are erased, because index entries contain data derived
+ * from those values. It holds the sequence numbers of the erased values, so that their index entries are left out of
+ * new SSTables. It also marks the existing SSTables that must be rewritten to drop such entries.
  *
- * <p>The sequences are in a sorted array. A bitmap would take far more memory for a table that has few of the ledger's
- * entries.
+ * <p>The sequence numbers are in a sorted array. A bitmap would need a bit for every entry of the ledger, which is far
+ * more memory if the indexed table has only a few of those entries.
  *
  * <p>Threading: not thread-safe.
  */

@@ -103,8 +103,9 @@ final class PartsTable extends SystemTable {
     }
 
     /**
-     * Returns null, so that a step of two-phase commit never matches the entry of an earlier request. Each attempt of a
-     * request is a different transaction.
+     * Always returns null, which means that the operation matches no stored entry. A batch that reuses a request id
+     * counts as a repeat only if its operations match the entries stored for that id. A step of two-phase commit must
+     * never match, because each attempt of a request is a different transaction.
      */
     @Override
     byte @Nullable [] valueOf(SystemOperation op) {

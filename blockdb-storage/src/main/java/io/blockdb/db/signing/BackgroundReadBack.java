@@ -37,8 +37,8 @@ final class BackgroundReadBack {
     private final Lag lag;
 
     /**
-     * The ledger offset, in bytes, up to which blocks count as verified until the checkpointer has started read-back
-     * verification. It is the end of the ledger at startup, or at this task's last attempt to verify.
+     * The ledger offset, in bytes, from which the unverified backlog is measured while {@link Checkpointer#readBackEnd}
+     * is still null. It is set to the end of the ledger at startup, and again before each attempt to verify.
      */
     private volatile long assumedPosition;
 

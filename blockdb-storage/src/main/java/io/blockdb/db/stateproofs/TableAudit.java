@@ -36,8 +36,8 @@ final class TableAudit {
     private static final long RECORD_OVERHEAD = 96;
 
     /**
-     * The number of entries after which the runs are merged according to the schedule. This limits the number of files
-     * that one merge reads.
+     * The number of entries that may be added to the sorted runs before a merge is forced. The audit postpones merging
+     * to save hashing, so runs accumulate. This limit bounds the number of run files that one merge reads.
      */
     private static final long UNMERGED_ENTRIES_MAX = 48L * RunMerger.LARGE;
 

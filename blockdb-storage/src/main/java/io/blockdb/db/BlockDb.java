@@ -876,7 +876,8 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * Stores a checkpoint that another cluster member has signed.
+     * Stores a checkpoint that another cluster member has signed. First rereads and verifies those of its blocks that
+     * no earlier checkpoint of this member covers, which for a new member is the whole ledger.
      *
      * @throws CannotSignException if the checkpoint does not match this ledger, or covers blocks that this replica does
      *     not have yet

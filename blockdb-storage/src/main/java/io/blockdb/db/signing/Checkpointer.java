@@ -338,37 +338,53 @@ final class Checkpointer {
 
     /**
      * Verifies a checkpoint that another member signed, and stores it in the anchor file if it is newer than the one
-     * there. This node's later checkpoints must extend it, and a key whose entry it covers may then sign.
+     * there. This node's later checkpoints must extend it, and a key whose entry it covers may then sign. Its blocks
+     * first pass read-back verification, because this node signs whatever its anchor file covers without reading it
+     * again. For a new member, that reads the whole ledger.
      *
      * @throws CannotSignException if it belongs to another ledger, is not validly signed, or is not a prefix of this
      *     node's ledger
+     * @throws IOException if the blocks are unreadable or corrupt, or if the anchor file cannot be written
      */
     void accept(Checkpoint signed) throws IOException {
-        lock.lock();
-        try {
-            LedgerKeys keys = keys();
-            String problem =
-                    signed.origin().equals(keys.origin()) ? keys.problemOf(signed) : "it belongs to another ledger";
-            if (problem != null) {
-                throw new CannotSignException("the checkpoint of another node cannot be used: " + problem);
+        for (boolean done = false; !done; ) {
+            lock.lock();
+            try {
+                done = acceptStep(signed);
+            } finally {
+                lock.unlock();
             }
-            requireExtends(signed);
-            // Sync first: crash recovery treats the anchor file as evidence that these blocks were durable.
-            if (ledger.syncedBlocks() < signed.treeSize()) {
-                open.sync();
-            }
-            if (needsAnchorOfOthers()) {
-                anchor.remember(signed);
-            }
-            SignedCheckpoint known = loadAnchor(keys);
-            if (known == null || known.checkpoint().treeSize() < signed.treeSize()) {
-                anchor.remember(signed);
-                newest = new SignedCheckpoint(
-                        signed, ledger.pointAt(signed.treeSize()).entries());
-            }
-        } finally {
-            lock.unlock();
         }
+    }
+
+    /**
+     * Verifies the next slice of the blocks of another member's checkpoint. Returns false if more slices remain, and
+     * otherwise true, after storing the checkpoint if necessary. The caller holds {@link #lock}.
+     */
+    private boolean acceptStep(Checkpoint signed) throws IOException {
+        LedgerKeys keys = keys();
+        String problem =
+                signed.origin().equals(keys.origin()) ? keys.problemOf(signed) : "it belongs to another ledger";
+        if (problem != null) {
+            throw new CannotSignException("the checkpoint of another node cannot be used: " + problem);
+        }
+        requireExtends(signed);
+        long blocks = signed.treeSize();
+        boolean lacksAnchor = needsAnchorOfOthers();
+        SignedCheckpoint before = lacksAnchor ? newest : loadAnchor(keys);
+        // This also syncs the blocks: crash recovery treats the anchor file as evidence that they were durable.
+        if ((before == null || !before.covers(blocks)) && advance(readBackAfter(before), blocks) == null) {
+            return false;
+        }
+        if (lacksAnchor) {
+            anchor.remember(signed);
+        }
+        SignedCheckpoint known = loadAnchor(keys);
+        if (known == null || !known.covers(blocks)) {
+            anchor.remember(signed);
+            newest = new SignedCheckpoint(signed, ledger.pointAt(blocks).entries());
+        }
+        return true;
     }
 
     /**

@@ -29,8 +29,8 @@
  *
  * <p>A tree that the anchor file already covers needs only the comparison of its root. That applies to cosignatures of
  * older trees, and to checkpoints with an extension line: state confirmations, entry counts and seals. A joining member
- * stores another member's checkpoint after steps 1 and 2 ({@code Checkpointer#accept}), and does not read those blocks
- * back.
+ * stores another member's checkpoint only after steps 1 to 3 ({@code Checkpointer#accept}), so it too has read back
+ * every block that its anchor file covers.
  *
  * <p>Each member has its own key and anchor file. {@code io.blockdb.raft.signing.QuorumSigner} collects the signatures
  * of a majority for one tree. It does so without holding the signing lock, because two members that waited for each
@@ -49,7 +49,8 @@
  *
  * <ul>
  *   <li>Only synced blocks are signed ({@code SigningTest#onlySyncedBlocksAreSigned}).
- *   <li>A new root is recomputed from the stored bytes ({@code SigningTest#flippedBitIsNotSigned}).
+ *   <li>A new root is recomputed from the stored bytes ({@code SigningTest#flippedBitIsNotSigned}), even if another
+ *       member has signed it ({@code MemberTest#aJoiningMemberDoesNotSignBlocksThatAreCorruptOnItsDisk}).
  *   <li>Each checkpoint extends the previous one. If the anchor file is missing or the ledger has forked, signing stops
  *       until an operator restores the file or the ledger, or replaces the key
  *       ({@code SigningTest#divergedCopyIsNotSigned}). A new or wiped cluster member instead gets a new anchor file,

@@ -10,9 +10,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
+import io.blockdb.base.CorruptionException;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Batch;
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.CannotSignException;
 import io.blockdb.db.Commit;
 import io.blockdb.db.DuplicateKeyException;
 import io.blockdb.db.ErasedException;
@@ -30,6 +32,7 @@ import io.blockdb.db.fixtures.EngineFixture;
 import io.blockdb.db.fixtures.TwoMembers;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
+import io.blockdb.proof.Checkpoint;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,6 +61,39 @@ class MemberTest {
             try (BlockDb again = BlockDb.openMember(EngineFixture.ROOT, EngineFixture.options(left))) {
                 assertArrayEquals(Ask.bytes("v"), again.get(Ask.bytes("k")));
             }
+        }
+    }
+
+    @Test
+    void aJoiningMemberDoesNotSignBlocksThatAreCorruptOnItsDisk() throws IOException {
+        try (TwoMembers members = new TwoMembers()) {
+            members.second.addNodeKey();
+            long offset = members.second.engine().head().place().offset();
+            members.first.put(Ask.bytes("k"), Ask.bytes("v"));
+            members.diskOfSecond.corrupt(EngineFixture.ROOT.resolve("ledger/0000000001.seg"), offset + 70, 4);
+            Checkpoint introduction = members.first.checkpoint();
+
+            assertThrows(CorruptionException.class, () -> members.second.acceptCheckpoint(introduction));
+            assertNull(members.second.newestCheckpoint());
+            assertThrows(CannotSignException.class, members.second::checkpoint);
+        }
+    }
+
+    @Test
+    void aJoiningMemberReadsBackSeveralSlices() throws IOException {
+        try (TwoMembers members = new TwoMembers()) {
+            members.second.addNodeKey();
+            for (int i = 0; i < 10; i++) {
+                members.first.put(Ask.bytes("k" + i), new byte[1 << 20]);
+            }
+            Checkpoint introduction = members.first.checkpoint();
+            members.second.acceptCheckpoint(introduction);
+            assertEquals(introduction, members.second.newestCheckpoint());
+
+            members.first.put(Ask.bytes("later"), Ask.bytes("v"));
+            assertEquals(
+                    members.first.checkpoint().root(),
+                    members.second.checkpoint().root());
         }
     }
 

@@ -85,7 +85,7 @@ public final class BlockDb implements AutoCloseable {
                 components.state, components.appender, components.totals, components.packer, () -> ifOpen().signing);
         this.transactions = new Transactions(
                 this::currentSnapshot, components.state.catalog(), components.writePath, components.state.timings());
-        this.shard = new ShardLedger(components.state, components.views, components.writePath);
+        this.shard = new ShardLedger(components.state, components.views, components.writePath, components.fieldIndexes);
         this.sweeper = components.startSweeper(shard::sweep);
     }
 

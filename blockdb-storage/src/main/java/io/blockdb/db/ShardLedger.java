@@ -10,6 +10,7 @@ import io.blockdb.db.commit.ReadRanges;
 import io.blockdb.db.commit.TableCreationPlan;
 import io.blockdb.db.commit.WritePath;
 import io.blockdb.db.copies.BreakList;
+import io.blockdb.db.find.execution.FieldIndexes;
 import io.blockdb.db.format.Break;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.LastBlockCache;
@@ -71,6 +72,7 @@ public final class ShardLedger {
     private final LedgerState state;
     private final ReadViewFactory views;
     private final WritePath writePath;
+    private final FieldIndexes fieldIndexes;
     private final LastBlockCache blocks;
 
     /**
@@ -98,10 +100,11 @@ public final class ShardLedger {
      */
     public record Dependency(long height, long firstSequence, LedgerId ledger, long sequence) {}
 
-    ShardLedger(LedgerState state, ReadViewFactory views, WritePath writePath) {
+    ShardLedger(LedgerState state, ReadViewFactory views, WritePath writePath, FieldIndexes fieldIndexes) {
         this.state = state;
         this.views = views;
         this.writePath = writePath;
+        this.fieldIndexes = fieldIndexes;
         this.blocks = LastBlockCache.ofErased(state.ledger());
     }
 
@@ -221,6 +224,11 @@ public final class ShardLedger {
     public String rule(TableName table) throws IOException {
         return RulesTable.condition(
                 state.level() < RulesTable.LEVEL ? null : views.now().get(SystemTables.RULES, RulesTable.key(table)));
+    }
+
+    /** Returns whether a table has a unique index. Cheap enough to call for every write. */
+    public boolean hasUniqueIndex(TableName table) throws IOException {
+        return fieldIndexes.hasUnique(table);
     }
 
     /**

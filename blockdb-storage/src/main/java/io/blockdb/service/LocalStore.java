@@ -180,8 +180,7 @@ public final class LocalStore implements HostedStore {
 
     @Override
     public boolean hasUniqueIndex(TableName table) throws IOException {
-        return replica.database().indexes().stream()
-                .anyMatch(index -> index.unique() && index.table().equals(table));
+        return replica.database().shard().hasUniqueIndex(table);
     }
 
     @Override

@@ -112,7 +112,8 @@ final class PipelinedWrites {
             return false;
         }
         client.store().check(call.table(), true);
-        boolean hasConstraint = !client.store().rule(call.table()).isEmpty();
+        boolean hasConstraint =
+                !client.store().rule(call.table()).isEmpty() || client.store().hasUniqueIndex(call.table());
         // Reserve the reply's space first, so that writing it cannot fail after the puts are buffered.
         reply.reserve(RedisReply.OK_LENGTH);
         Group last = groups.isEmpty() ? null : groups.get(groups.size() - 1);
@@ -130,10 +131,7 @@ final class PipelinedWrites {
         call.run(group.keys, reply);
         group.calls.add(call);
         boolean expires = !call.is("mset") && request.size() > 3;
-        group.doubtful |= expires
-                || hasConstraint
-                || tables.hasUniqueIndex(call.table())
-                || client.store().waitsForMembers();
+        group.doubtful |= expires || hasConstraint || client.store().waitsForMembers();
         if (group != last) {
             groups.add(group);
         }

@@ -8,7 +8,7 @@ import io.blockdb.db.TablePolicy;
 import io.blockdb.server.security.GuardedStore;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
@@ -26,11 +26,8 @@ final class RedisTables {
             .mapToObj(number -> TableName.of(number == 0 ? "redis" : "redis-" + number))
             .toList();
 
-    /**
-     * The tables that are known to exist and be versioned, each mapped to whether it has a unique index. That flag can
-     * be cached, because only an empty table can get a unique index.
-     */
-    private final Map<TableName, Boolean> ready = new ConcurrentHashMap<>();
+    /** The tables that are known to exist and be versioned. */
+    private final Set<TableName> ready = ConcurrentHashMap.newKeySet();
 
     static TableName of(int database) {
         return NAMES.get(database);
@@ -69,11 +66,7 @@ final class RedisTables {
      * changes.
      */
     boolean isReady(TableName table) {
-        return ready.containsKey(table);
-    }
-
-    boolean hasUniqueIndex(TableName table) {
-        return ready.getOrDefault(table, false);
+        return ready.contains(table);
     }
 
     /**
@@ -100,6 +93,6 @@ final class RedisTables {
             throw new CommandException("ERR table '" + table + "' is write-once, and the Redis protocol needs a"
                     + " versioned one: use another database with SELECT");
         }
-        ready.put(table, store.hasUniqueIndex(table));
+        ready.add(table);
     }
 }

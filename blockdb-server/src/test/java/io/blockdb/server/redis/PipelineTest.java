@@ -132,6 +132,21 @@ class PipelineTest {
     }
 
     @Test
+    void aUniqueIndexThatIsCreatedAfterTheFirstCommandIsNoticed() throws IOException {
+        try (RespClient client = server.connect()) {
+            assertEquals("+OK :0", client.say("SELECT 9", "DEL absent"));
+            server.http(
+                    "POST",
+                    "/api/v1/indexes",
+                    "{\"table\":\"redis-9\",\"name\":\"numbers\",\"fields\":\"n\",\"unique\":true}");
+            assertEquals("+OK", client.say("SET one {\"n\":1}"));
+            String replies = client.say("SET k 1", "SET two {\"n\":1}", "SET k 2", "SET k 3");
+            assertTrue(replies.matches("\\+OK -ERR [^+]*unique[^+]* \\+OK \\+OK"), replies);
+            assertEquals("1 2 3", RedisServerTest.history(client, "k"));
+        }
+    }
+
+    @Test
     void aRuleRefusesOnlyTheCommandThatBreaksIt() throws IOException {
         try (RespClient client = server.connect()) {
             assertEquals("+OK +OK", client.say("SELECT 3", "SET one {\"n\":1}"));

@@ -329,6 +329,12 @@ public final class FieldIndexes implements AutoCloseable {
         return byTable;
     }
 
+    /** Returns whether the published ledger defines a unique index on a table. Catches no index up. */
+    public boolean hasUnique(TableName table) throws IOException {
+        List<DeclaredIndex> indexes = byTable().get(table);
+        return indexes != null && indexes.stream().anyMatch(DeclaredIndex::isUnique);
+    }
+
     /**
      * Returns the secondary indexes that are defined after at least {@code entries} ledger entries, keyed by the
      * sequence that created each. Opens and closes indexes as needed.

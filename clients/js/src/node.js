@@ -1,7 +1,7 @@
-import { createHash } from "node:crypto";
+import { createHash, randomUUID } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { mkdir, open, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
-import { basename, join, resolve } from "node:path";
+import { mkdir, open, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
+import { basename, dirname, join, resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { FileDigest } from "./file-digest.js";
 
@@ -27,7 +27,8 @@ function undefinedIf(code) {
 }
 
 /**
- * Runs `work` while holding an inter-process lock, which is taken by creating the file `lock` exclusively.
+ * Runs `work` while holding an inter-process lock, which is taken by creating the file `lock` exclusively. The lock is
+ * only a lease: two processes can hold it if one of them stalls, or if both remove the same abandoned lock.
  *
  * @template T
  * @param {string} lock
@@ -69,6 +70,24 @@ async function sync(path, text) {
 }
 
 /**
+ * Fences the other writers of a file, by deleting their temporary files so that their renames fail.
+ *
+ * Each writer creates its temporary file, calls this function, compares the file's content, and renames. Of two
+ * overlapping writers, at least one lists the other's temporary file. The other's rename then either fails, or precedes
+ * the comparison. So no writer replaces content that it has not compared, even without a lock.
+ *
+ * @param {string} file
+ * @param {string} own the path of the caller's temporary file
+ */
+async function fenceOthers(file, own) {
+  for (const name of await readdir(dirname(file))) {
+    if (name.startsWith(`${basename(file)}.`) && name.endsWith(".new") && name !== basename(own)) {
+      await rm(join(dirname(file), name), { force: true });
+    }
+  }
+}
+
+/**
  * Stores each ledger's checkpoint in the file `<ledger id>.checkpoint` of a directory, which several processes may
  * share. A new checkpoint is fsynced and then renamed into place, so a crash leaves either the old or the new one.
  *
@@ -99,18 +118,38 @@ export class FileCheckpointStore {
   async replace(ledgerId, expected, next) {
     const file = this.#file(ledgerId);
     await mkdir(this.#directory, { recursive: true });
-    return locked(`${file}.lock`, async () => {
+    for (;;) {
+      const replaced = await locked(`${file}.lock`, () => this.#tryReplace(ledgerId, expected, next));
+      if (replaced !== undefined) {
+        return replaced;
+      }
+    }
+  }
+
+  /**
+   * @param {string} ledgerId
+   * @param {string | undefined} expected
+   * @param {string} next
+   * @returns {Promise<boolean | undefined>} undefined if another writer has fenced this attempt
+   */
+  async #tryReplace(ledgerId, expected, next) {
+    const file = this.#file(ledgerId);
+    const temporary = `${file}.${randomUUID()}.new`;
+    try {
+      await sync(temporary, next);
+      await fenceOthers(file, temporary);
       if ((await this.load(ledgerId)) !== expected) {
         return false;
       }
-      await sync(`${file}.new`, next);
-      await rename(`${file}.new`, file);
+      const renamed = await rename(temporary, file).then(() => true, undefinedIf("ENOENT"));
       // Windows cannot fsync a directory, and does not need to.
-      if (process.platform !== "win32") {
+      if (renamed && process.platform !== "win32") {
         await sync(this.#directory);
       }
-      return true;
-    });
+      return renamed;
+    } finally {
+      await rm(temporary, { force: true });
+    }
   }
 
   /**

@@ -110,4 +110,22 @@ describe("checkpoints", { timeout: 120_000 }, () => {
     assert.ok(await replace("abcdef"[won.indexOf(true)], "next"));
     assert.deepEqual(await readdir("race"), ["id.checkpoint"]);
   });
+
+  test("a writer that has lost its lock does not overwrite a newer checkpoint", async () => {
+    const other = new FileCheckpointStore("overtaken");
+    assert.ok(await other.replace("id", undefined, "first"));
+    class Overtaken extends FileCheckpointStore {
+      override async load(ledgerId: string) {
+        const stored = await super.load(ledgerId);
+        if (stored === "first") {
+          await utimes("overtaken/id.checkpoint.lock", 0, 0);
+          assert.ok(await other.replace("id", "first", "newer"));
+        }
+        return stored;
+      }
+    }
+    assert.equal(await new Overtaken("overtaken").replace("id", "first", "older"), false);
+    assert.equal(await other.load("id"), "newer");
+    assert.deepEqual(await readdir("overtaken"), ["id.checkpoint"]);
+  });
 });

@@ -34,9 +34,9 @@
  *       proofs and the seal. The parts and the {@code EvidencePage} around them exist only in memory, so after a crash
  *       the user repeats the request.
  *   <li>{@code cli.prove.EvidenceCommand} checks the file against the keys listed in it, and saves it through
- *       {@code io.AtomicOutputFile}: write a temporary file, fsync, rename. A crash leaves the previous file or the
- *       whole new one, and possibly a stray {@code *.part} file. The directory is not synced, so a power failure can
- *       undo the rename. A copy that is truncated within its data is rejected ({@code EvidencePage#open}).
+ *       {@code io.AtomicOutputFile}: write a temporary file, fsync, rename, and fsync the directory where that is
+ *       possible. A crash leaves the previous file or the whole new one, and possibly a stray {@code *.part} file. A
+ *       copy that is truncated within its data is rejected ({@code EvidencePage#open}).
  *   <li>{@code EvidenceChecker} rejects a forged or inconsistent file. For a valid one, {@code Verdict} alone rates the
  *       four {@code Claim}s (docs/internals/verdict.md). Neither writes anything.
  * </ol>
@@ -48,7 +48,7 @@
  * fsync, rename, and fsync the directory (except on Windows). A crash leaves the old checkpoint or the new one, and a
  * corrupt file is an error, never a first use ({@code client.CheckpointStoreTest}). The Java client's default store,
  * and the heights of a client's own writes, are in memory and lost in a crash. Without configured keys, the command
- * line trusts the server's on first use. It saves them atomically after a successful check, without a directory fsync
+ * line trusts the server's on first use. It saves them atomically and durably after a successful check
  * ({@code cli.trust.LedgerTrustStore}). If a crash comes first, its next run adopts the server's keys anew.
  *
  * <h2>Invariants</h2>

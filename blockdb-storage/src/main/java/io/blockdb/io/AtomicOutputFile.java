@@ -48,24 +48,20 @@ public final class AtomicOutputFile implements Closeable {
         out = new FileOutputStream((part == null ? target : part).toFile());
     }
 
-    /** Atomically creates or replaces a file. The content is synced, but the rename is not. */
+    /** Atomically creates or replaces a file, and syncs it as {@link #complete} does. */
     public static void write(Path file, byte[] content) throws IOException {
-        try (AtomicOutputFile written = new AtomicOutputFile(file)) {
-            written.out.write(content);
-            written.complete();
-        }
+        write(file, content, false);
     }
 
-    /**
-     * Atomically creates or replaces a file, and syncs its directory, so that the new content survives a power failure.
-     */
+    /** Atomically creates or replaces a file like {@link #write}, but fails if its directory cannot be synced. */
     public static void writeDurably(Path file, byte[] content) throws IOException {
-        write(file, content);
-        if (!Windows.IS_HOST) { // Java cannot open a directory on Windows.
-            try (FileChannel directory =
-                    FileChannel.open(file.toRealPath().resolveSibling("."), StandardOpenOption.READ)) {
-                directory.force(true);
-            }
+        write(file, content, true);
+    }
+
+    private static void write(Path file, byte[] content, boolean mustSyncDirectory) throws IOException {
+        try (AtomicOutputFile written = new AtomicOutputFile(file)) {
+            written.out.write(content);
+            written.complete(mustSyncDirectory);
         }
     }
 
@@ -91,10 +87,15 @@ public final class AtomicOutputFile implements Closeable {
     }
 
     /**
-     * Syncs the content, and atomically renames the temporary file to its final name. A device or a pipe is only
-     * closed.
+     * Syncs the content, atomically renames the temporary file to its final name, and syncs the directory, so that the
+     * file survives a power failure. A failure of that last step is ignored, because users also save files where it is
+     * impossible: in write-only directories, and on some network file systems. A device or a pipe is only closed.
      */
     public void complete() throws IOException {
+        complete(false);
+    }
+
+    private void complete(boolean mustSyncDirectory) throws IOException {
         if (part == null) {
             out.close();
             return;
@@ -103,6 +104,15 @@ public final class AtomicOutputFile implements Closeable {
         out.close();
         Path written = part;
         Windows.retrying(() -> Files.move(written, target, StandardCopyOption.ATOMIC_MOVE));
+        if (!Windows.IS_HOST) { // Java cannot open a directory on Windows.
+            try (FileChannel directory = FileChannel.open(target.resolveSibling("."), StandardOpenOption.READ)) {
+                directory.force(true);
+            } catch (IOException e) {
+                if (mustSyncDirectory) {
+                    throw e;
+                }
+            }
+        }
     }
 
     /** Closes the stream, and deletes the temporary file unless {@link #complete} has renamed it. */

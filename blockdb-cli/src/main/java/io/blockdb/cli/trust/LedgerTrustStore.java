@@ -130,6 +130,6 @@ final class LedgerTrustStore {
     }
 
     private static void write(Path file, List<String> lines) throws IOException {
-        AtomicOutputFile.write(file, (String.join("\n", lines) + "\n").getBytes(StandardCharsets.UTF_8));
+        AtomicOutputFile.writeDurably(file, (String.join("\n", lines) + "\n").getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -273,7 +273,8 @@ public final class Proposer implements Replication {
         long number = numbers.incrementAndGet();
         proposal.term = term;
         pending.put(number, proposal);
-        if (appliedTerm > term) {
+        // A concurrent reached(), close() or failAll() may have passed over the map before this proposal was in it.
+        if (appliedTerm > term || refuses()) {
             resubmit(number);
             return;
         }

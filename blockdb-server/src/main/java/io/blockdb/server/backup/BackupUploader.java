@@ -108,6 +108,7 @@ final class BackupUploader {
         if (leader != leads) {
             uploadAtNanos = clock.nanos();
             writer.forget();
+            check.forgetFailures();
             begun = false;
             leads = leader;
             cutsOfReplicas = null;

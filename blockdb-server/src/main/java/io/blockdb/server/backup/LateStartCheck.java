@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Only the leader compares, and it reads what the cluster has committed. So a member that lacks blocks of the backup
  * does not stop, as long as the cluster has those blocks.
  *
- * <p>{@link #compare} is confined to the upload thread. Any thread may call the other methods.
+ * <p>{@link #compare} and {@link #forgetFailures} are confined to the upload thread. Any thread may call the other
+ * methods.
  */
 final class LateStartCheck {
     /**
@@ -55,8 +56,8 @@ final class LateStartCheck {
     private static final String EXPECTED_TOPIC = "backup-expected?";
 
     /**
-     * How many comparisons may fail to read the differing blocks before the incomplete result is used. Such a result
-     * can stop the cluster although its fork is harmless, so a single failed request must not be enough.
+     * How many consecutive comparisons may fail to read the differing blocks before the incomplete result is used. Such
+     * a result can stop the cluster although its fork is harmless, so a single failed request must not be enough.
      */
     private static final int ATTEMPTS = 3;
 
@@ -127,6 +128,7 @@ final class LateStartCheck {
             throw new BackupRefusedException(state.conflict().reason());
         }
         BackupFinding found = find(Objects.requireNonNull(bucket));
+        forgetFailures();
         if (state.conflict().kind() == Kind.REFUSED_AS_FOUNDER) {
             state.record(Kind.NONE, ""); // The cluster has formed from another member's ledgers.
         }
@@ -154,6 +156,11 @@ final class LateStartCheck {
             }
         }
         return found == Plain.MATCHING;
+    }
+
+    /** Gives the next comparison all its {@link #ATTEMPTS} again. */
+    void forgetFailures() {
+        failedAttempts = 0;
     }
 
     /** Returns whether the last comparison found no backup where one must exist. */

@@ -203,6 +203,28 @@ class ShardedClientTest {
     }
 
     @Test
+    void aLongBacklogOfTransactionsIsShortenedWithoutForgettingOne() throws Exception {
+        client.createTable(new Table("backlog", Table.Policy.VERSIONED, false));
+        client.setProved("backlog", true);
+        List<ProvedPage> before = new ArrayList<>();
+        client.proved()
+                .pages(StateQuestion.prefix(TableName.of("backlog"), new byte[0]))
+                .forEach(before::add);
+        int home = writeBoth("backlog").ledgerId().equals(layout.ledger(0)) ? 0 : 1;
+        for (int i = 0; i < 100; i++) {
+            try (Transaction later = client.begin()) {
+                later.put(key("backlog", home), "{}");
+                assertNotNull(later.commit().orElseThrow().transaction());
+            }
+        }
+        assertTrue(front.count("GET", "/api/v1/tx/") > 0, "the last write fetches a bundle");
+
+        Front.Reply old = Front.Reply.json(200, before.get(1 - home).proof().toJson());
+        front.doing((request, self) -> request.path().contains("/state/") ? old : self.passOn(request));
+        assertUnproved("too old", () -> client.proved().get(key("backlog", 1 - home)));
+    }
+
+    @Test
     void provesKeysAndBatchesOfAllShards() throws Exception {
         Commit commit = writeBoth("all");
         assertEquals(layout.ledger(1), commit.ledgerId());

@@ -10,6 +10,7 @@ import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.prove.SigningSource;
 import io.blockdb.client.BlockDbClientException;
+import io.blockdb.client.CheckpointStore;
 import io.blockdb.client.LedgerConflictException;
 import io.blockdb.client.OutcomeUnknownException;
 import io.blockdb.client.RefusedException;
@@ -112,8 +113,10 @@ final class CheckedDatabase {
         }
         try {
             Keyring keyring = new Keyring(List.of(new Signer(keys)), 1);
-            this.trusted =
-                    new TrustedDatabase(keyring, trustStore.checkpoints(firstLedger), trustStore::checkpoints, source);
+            CheckpointStore first = trustStore.checkpoints(firstLedger);
+            this.trusted = db instanceof RemoteDatabase server
+                    ? new TrustedDatabase(keyring, first, trustStore::checkpoints, source, server.crossShardWrites())
+                    : new TrustedDatabase(keyring, first, trustStore::checkpoints, source);
         } catch (IllegalArgumentException e) {
             throw new UsageException("--verifier-key: " + e.getMessage());
         }
@@ -129,7 +132,7 @@ final class CheckedDatabase {
     /** Makes this command's reads include an earlier write of the same session (read-your-writes). */
     private void wrote(WriteResult written) {
         LedgerId ledger = VerifiedWrite.ledger(written);
-        trusted.wrote(ledger == null ? firstLedger : ledger, written.commit().height(), written.transaction());
+        trusted.wrote(ledger == null ? firstLedger : ledger, written.commit().height());
     }
 
     private static HttpProofs proofs(RemoteDatabase server) {

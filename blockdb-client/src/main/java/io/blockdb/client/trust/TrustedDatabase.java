@@ -29,12 +29,12 @@ import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.proof.Wanted;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.Arrays;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -51,10 +51,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TrustedDatabase {
     /**
-     * The maximum number of transactions in {@link #crossShardWrites}, which bounds the bundles that a proved read
-     * fetches. When the limit is reached, the oldest transaction is dropped.
+     * The default capacity of {@link #crossShardWrites}, about 12 MB. Writers keep the backlog far shorter, unless the
+     * server keeps withholding bundles.
      */
-    private static final int CROSS_SHARD_WRITES_MAX = 100;
+    private static final int CROSS_SHARD_WRITES_MAX = 100_000;
 
     private static final TableName ERASURES = TableName.of("_erasures");
 
@@ -81,11 +81,8 @@ public final class TrustedDatabase {
 
     private final KnownTails tails = new KnownTails();
 
-    /**
-     * The ids of this client's recent cross-shard transactions, oldest first, whose heights in the participant shards
-     * are not in {@link #written} yet. Guarded by its own monitor.
-     */
-    private final Deque<String> crossShardWrites = new ArrayDeque<>();
+    /** This client's transactions whose heights in the participant shards are not in {@link #written} yet. */
+    private final CrossShardWrites crossShardWrites;
 
     /**
      * The verified ledgers of the database.
@@ -109,6 +106,22 @@ public final class TrustedDatabase {
             CheckpointStore firstStore,
             Function<LedgerId, CheckpointStore> shardStores,
             UntrustedEvidenceSource source) {
+        this(trustedKeys, firstStore, shardStores, source, new CrossShardWrites(CROSS_SHARD_WRITES_MAX));
+    }
+
+    /**
+     * Creates the trusted state of one command in a longer session. Locating a transaction advances the checkpoint
+     * stores past its writes, so later commands with the same stores need not locate it again.
+     *
+     * @param crossShardWrites the session's unlocated transactions
+     */
+    public TrustedDatabase(
+            Keyring trustedKeys,
+            CheckpointStore firstStore,
+            Function<LedgerId, CheckpointStore> shardStores,
+            UntrustedEvidenceSource source,
+            CrossShardWrites crossShardWrites) {
+        this.crossShardWrites = crossShardWrites;
         this.trustedKeys = trustedKeys;
         this.firstStore = firstStore;
         this.shardStores = shardStores;
@@ -356,28 +369,19 @@ public final class TrustedDatabase {
 
     /** Records a commit of this client, so that later reads of the current state must include it (read-your-writes). */
     public void wrote(Commit commit) {
-        wrote(commit.ledgerId(), commit.height(), commit.transaction());
+        wrote(commit.ledgerId(), commit.height());
+        String transaction = commit.transaction();
+        Ledgers known = verifiedLedgers;
+        if (transaction != null && (known == null || known.layout() != null)) {
+            crossShardWrites.add(transaction);
+        }
     }
 
     /**
      * Records that this client wrote the block at {@code height}, so that later reads of the current state must include
      * it.
-     *
-     * @param transaction the transaction id if the write spans shards; otherwise null
      */
-    public void wrote(LedgerId ledger, long height, @Nullable String transaction) {
-        wrote(ledger, height);
-        if (transaction != null) {
-            synchronized (crossShardWrites) {
-                if (crossShardWrites.size() == CROSS_SHARD_WRITES_MAX) {
-                    crossShardWrites.removeFirst();
-                }
-                crossShardWrites.addLast(transaction);
-            }
-        }
-    }
-
-    private void wrote(LedgerId ledger, long height) {
+    public void wrote(LedgerId ledger, long height) {
         written.merge(ledger, height + 1, Math::max);
     }
 
@@ -432,19 +436,32 @@ public final class TrustedDatabase {
      * method fetches each transaction's bundle.
      */
     void learnBlocksOfParts() {
-        List<String> transactions;
-        synchronized (crossShardWrites) {
-            transactions = all().size() > 1 ? List.copyOf(crossShardWrites) : List.of();
+        if (all().size() > 1) {
+            crossShardWrites.all().forEach(this::locate);
         }
-        for (String id : transactions) {
+    }
+
+    /**
+     * Locates the oldest transaction if many are waiting for a proved read, so that a client that only writes keeps a
+     * short backlog. The future never fails: a transaction that cannot be located is left to the next proved read.
+     *
+     * @param executor runs the blocking requests
+     */
+    public CompletableFuture<?> shortenBacklog(Executor executor) {
+        String overdue = crossShardWrites.takeOverdue();
+        return overdue == null
+                ? CompletableFuture.completedFuture(true)
+                : CompletableFuture.runAsync(() -> locate(overdue), executor).handle((done, failure) -> true);
+    }
+
+    private void locate(String transaction) {
+        if (all().size() > 1) {
             for (ProvedTransaction.Part part :
-                    bundle(id, Demands.NONE).transaction().parts()) {
+                    bundle(transaction, Demands.NONE).transaction().parts()) {
                 wrote(part.ledger(), part.outcome().height());
             }
-            synchronized (crossShardWrites) {
-                crossShardWrites.remove(id);
-            }
         }
+        crossShardWrites.located(transaction);
     }
 
     // ---- Receipts

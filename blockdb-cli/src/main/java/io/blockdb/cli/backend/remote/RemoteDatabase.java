@@ -12,6 +12,7 @@ import io.blockdb.cli.backend.ServerTexts;
 import io.blockdb.cli.backend.TableListing;
 import io.blockdb.cli.backend.Verification;
 import io.blockdb.cli.backend.WritePermissions;
+import io.blockdb.client.trust.CrossShardWrites;
 import io.blockdb.client.wire.AccountCalls;
 import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.client.wire.ApiCall;
@@ -151,12 +152,14 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
         return new RemoteTx(store, calls);
     }
 
-    /**
-     * Returns, for each ledger, the newest acknowledged write and the newest cross-shard write that were sent through
-     * this object.
-     */
+    /** Returns, for each ledger, the newest acknowledged write that was sent through this object. */
     public Collection<WriteResult> ownWrites() {
         return store.ownWrites();
+    }
+
+    /** Returns the transactions that were committed through this object, and that no proved read has located yet. */
+    public CrossShardWrites crossShardWrites() {
+        return store.crossShardWrites();
     }
 
     /** Returns the host and port of the server currently in use, for messages. */

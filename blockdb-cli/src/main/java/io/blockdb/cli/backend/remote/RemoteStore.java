@@ -4,6 +4,7 @@ import io.blockdb.base.Author;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.TableListing;
+import io.blockdb.client.trust.CrossShardWrites;
 import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.client.wire.ApiCall;
 import io.blockdb.client.wire.ApiConnection;
@@ -59,8 +60,11 @@ public final class RemoteStore implements Store {
     private final @Nullable LedgerId ledger;
     private final IdempotentWriter writer = new IdempotentWriter();
 
-    /** The newest acknowledged writes: for each ledger, one ordinary write and one cross-shard write. */
+    /** The newest acknowledged write of each ledger. */
     private final Map<String, WriteResult> newestWrites = new ConcurrentHashMap<>();
+
+    /** The acknowledged transactions that the session's next proved read must locate. The limit is about 1 MB. */
+    private final CrossShardWrites crossShardWrites = new CrossShardWrites(10_000);
 
     /**
      * Creates a store on a connection.
@@ -144,10 +148,18 @@ public final class RemoteStore implements Store {
 
     WriteResult wrote(WriteResult result) {
         newestWrites.merge(
-                result.ledger() + (result.transaction() != null),
+                String.valueOf(result.ledger()),
                 result,
                 (known, next) -> known.commit().height() > next.commit().height() ? known : next);
+        String transaction = result.transaction();
+        if (transaction != null) {
+            crossShardWrites.add(transaction);
+        }
         return result;
+    }
+
+    CrossShardWrites crossShardWrites() {
+        return crossShardWrites;
     }
 
     Collection<WriteResult> ownWrites() {

@@ -88,7 +88,10 @@ public final class SigningKey implements KeyHolder {
      */
     public static SigningKey parsePem(String pem) throws MalformedException {
         String text = pem.strip();
-        if (!text.startsWith(PEM_BEGIN) || !text.endsWith(PEM_END)) {
+        // In a shorter text, the two markers could share their dashes.
+        if (text.length() < PEM_BEGIN.length() + PEM_END.length()
+                || !text.startsWith(PEM_BEGIN)
+                || !text.endsWith(PEM_END)) {
             throw new MalformedException("private key is not between '" + PEM_BEGIN + "' and '" + PEM_END + "'");
         }
         byte[] der;

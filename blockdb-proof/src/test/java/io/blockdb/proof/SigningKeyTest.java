@@ -213,4 +213,10 @@ class SigningKeyTest {
         assertThrows(MalformedException.class, () -> Origin.parse("blockdb" + id.toUpperCase(Locale.ROOT)));
         assertThrows(IllegalArgumentException.class, () -> new Origin("", ORIGIN.ledgerId()));
     }
+
+    @Test
+    void overlappingPemMarkersAreMalformed() {
+        assertThrows(
+                MalformedException.class, () -> SigningKey.parsePem("-----BEGIN PRIVATE KEY-----END PRIVATE KEY-----"));
+    }
 }

@@ -331,7 +331,9 @@ final class ProtocolTest extends WithThreeShards {
     @Test
     void preparedValuesAreShownToNobody() throws IOException {
         shards.prepare("t", 1, shards.puts("secret", "0a", "1a"));
-        assertThrows(WithheldException.class, () -> shards.ledger(1).cursor(TableName.of("_parts"), KeyRange.all()));
+        WithheldException withheld = assertThrows(
+                WithheldException.class, () -> shards.ledger(1).cursor(TableName.of("_parts"), KeyRange.all()));
+        assertTrue(withheld.getMessage().contains("prepared writes"), withheld.getMessage());
         assertNull(shards.ledger(1)
                 .receipt(shards.openParts().get(0).sequence() - 1)
                 .value());

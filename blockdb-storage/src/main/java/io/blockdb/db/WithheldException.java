@@ -1,6 +1,7 @@
 package io.blockdb.db;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.format.SystemTables;
 
 /**
  * Thrown on reading a system table whose values are never returned: {@code _credentials}, which has password and token
@@ -12,6 +13,8 @@ public final class WithheldException extends RuntimeException {
 
     /** Creates the exception for the table that was read. */
     public WithheldException(TableName table) {
-        super("table '" + table + "': credentials are never shown");
+        super("table '" + table + "': "
+                + (table.equals(SystemTables.PARTS) ? "the prepared writes of cross-shard transactions" : "credentials")
+                + " are never shown");
     }
 }

@@ -150,7 +150,9 @@ public final class Membership {
                                 + (now == null
                                         ? ": it does not answer any more"
                                         : "; it may still be copying blocks. Its status: "
-                                                + now.details().problem()));
+                                                + now.details().problem())
+                                + ". It remains invited, and can still join without another request. Check 'cluster"
+                                + " status', and use 'cluster remove' if it joins and you no longer want it");
             }
             calls.pause(RETRY_MILLIS);
         }

@@ -48,7 +48,7 @@ public interface UntrustedEvidenceSource {
      */
     record Hints(List<Hint> entries, @Nullable String cursor, List<Long> heights) {}
 
-    /** Returns a view of this source whose proofs are signed by all members that hold the ledger. */
+    /** Returns a view of this source whose proofs are signed by every responding member, and at least a majority. */
     UntrustedEvidenceSource cosigned();
 
     /** Returns the public keys that a ledger reports as its own. */

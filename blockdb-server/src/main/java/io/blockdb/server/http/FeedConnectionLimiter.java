@@ -141,7 +141,7 @@ public final class FeedConnectionLimiter {
     private static FeedConnectionLimiter of(Context ctx) {
         FeedConnectionLimiter limiter = ctx.attribute(FeedConnectionLimiter.class.getName());
         if (limiter == null) {
-            throw new IllegalStateException("FeedPlaces was not offered to " + ctx.path());
+            throw new IllegalStateException("no FeedConnectionLimiter is attached to the request for " + ctx.path());
         }
         return limiter;
     }

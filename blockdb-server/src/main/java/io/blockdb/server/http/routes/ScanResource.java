@@ -110,7 +110,7 @@ record ScanResource(LedgerResolver targets, SnapshotRead reading, ProofService p
      * Returns the part of a range that remains to be scanned when a page begins at {@code key}. For the first page,
      * {@code key} is null.
      */
-    private static KeyRange remainingRange(KeyRange range, byte @Nullable [] key, boolean reverse) {
+    static KeyRange remainingRange(KeyRange range, byte @Nullable [] key, boolean reverse) {
         if (key == null) {
             return range;
         }

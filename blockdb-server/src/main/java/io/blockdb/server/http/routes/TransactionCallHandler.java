@@ -180,9 +180,10 @@ record TransactionCallHandler(OpenTransactions transactions, String nodeId, Serv
         KeyRange range = NameValidator.range(fields::text, encoding);
         String cursor = fields.text("cursor");
         String ledger = guard.store().ledgers().get(0);
-        KeyRange rest = cursor == null
-                ? range
-                : KeyRange.between(PaginationCursor.parse(cursor, ledger).key(), range.to());
+        KeyRange rest = ScanResource.remainingRange(
+                range,
+                cursor == null ? null : PaginationCursor.parse(cursor, ledger).key(),
+                false);
         return transaction -> done(json -> {
             json.writeStringField("table", table.toString());
             json.writeStringField("ledger_id", ledger);

@@ -347,6 +347,9 @@ final class Checkpointer {
      * @throws IOException if the blocks are unreadable or corrupt, or if the anchor file cannot be written
      */
     void accept(Checkpoint signed) throws IOException {
+        if (options.readOnly()) {
+            throw readOnly("store a checkpoint");
+        }
         for (boolean done = false; !done; ) {
             lock.lock();
             try {
@@ -459,12 +462,20 @@ final class Checkpointer {
     }
 
     /**
-     * Returns a checkpoint of at least {@code blocks} blocks, signing one if necessary.
+     * Returns a checkpoint of at least {@code blocks} blocks, signing one if necessary. A read-only database throws
+     * instead of signing.
      *
      * @param shared whether to include blocks that were written while waiting for the lock, so that the callers queued
      *     behind this one can reuse the checkpoint
      */
     private Checkpoint covering(long blocks, boolean shared) throws IOException {
+        if (options.readOnly()) {
+            SignedCheckpoint known = newest();
+            if (known == null || !known.covers(blocks)) {
+                throw readOnly("sign block " + (blocks - 1));
+            }
+            return known.checkpoint();
+        }
         if (newest == null && replication != null) {
             replication.awaitKey();
         }
@@ -551,6 +562,11 @@ final class Checkpointer {
         }
     }
 
+    /** Only the writing process can sync blocks and advance the anchor file. */
+    private static CannotSignException readOnly(String action) {
+        return new CannotSignException("the database was opened read-only; open it for writing to " + action);
+    }
+
     private LedgerPoint requireHead() {
         LedgerPoint head = ledger.head();
         if (head == null) {
@@ -586,8 +602,7 @@ final class Checkpointer {
             // key.
             chosen = choose(keys(), checked.blocks(), before == null ? null : before.checkpoint());
         }
-        assert options.readOnly() || ledger.syncedBlocks() >= checked.blocks()
-                : checked + " would be signed before it is synced";
+        assert ledger.syncedBlocks() >= checked.blocks() : checked + " would be signed before it is synced";
         assert before == null || !before.covers(checked.blocks()) : checked + " does not extend " + before;
         assert Objects.equals(before, newest) : "the newest checkpoint changed while the signing lock was held";
         Hash root = checked.root();

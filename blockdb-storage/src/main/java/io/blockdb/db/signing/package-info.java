@@ -48,7 +48,8 @@
  * <h2>Invariants</h2>
  *
  * <ul>
- *   <li>Only synced blocks are signed ({@code SigningTest#onlySyncedBlocksAreSigned}).
+ *   <li>Only synced blocks are signed ({@code SigningTest#onlySyncedBlocksAreSigned}). A read-only database cannot
+ *       sync, so it signs no new tree ({@code SigningTest#readOnlyDatabaseSignsNoNewTree}).
  *   <li>A new root is recomputed from the stored bytes ({@code SigningTest#flippedBitIsNotSigned}), even if another
  *       member has signed it ({@code MemberTest#aJoiningMemberDoesNotSignBlocksThatAreCorruptOnItsDisk}).
  *   <li>Each checkpoint extends the previous one. If the anchor file is missing or the ledger has forked, signing stops

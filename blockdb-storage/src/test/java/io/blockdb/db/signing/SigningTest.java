@@ -149,6 +149,30 @@ class SigningTest {
     }
 
     @Test
+    void readOnlyDatabaseSignsNoNewTree() throws IOException {
+        Options unsigned = options.withCheckpointAtClose(false);
+        Checkpoint old;
+        Checkpoint newer;
+        try (BlockDb db = open(unsigned)) {
+            old = db.checkpoint();
+            put(db, 0, 1);
+        }
+        try (BlockDb copy = open(options(disk.crashClone(UnsyncedPolicy.DROP_ALL, new Random(0))))) {
+            newer = copy.checkpoint();
+        }
+        try (BlockDb reader = open(unsigned.withReadOnly(true))) {
+            assertThrows(CannotSignException.class, () -> reader.cosign(newer));
+            assertThrows(CannotSignException.class, () -> reader.acceptCheckpoint(newer));
+            assertEquals(
+                    old.note(), reader.shardBackups().sign(newer.treeSize()).note());
+            assertEquals(old, reader.cosign(old));
+        }
+        try (BlockDb db = open(unsigned)) {
+            assertEquals(old, db.newestCheckpoint());
+        }
+    }
+
+    @Test
     void flippedBitIsNotSigned() throws IOException {
         try (BlockDb db = open(options)) {
             db.checkpoint();

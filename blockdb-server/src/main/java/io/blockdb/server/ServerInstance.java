@@ -120,7 +120,7 @@ record ServerInstance(
                 .withTimings(timings)
                 .withEnvironment(environment)
                 .withErasurePause(backupState::whyErasurePauses);
-        Node node = startNode(config, options, new FirstStartCheck(config, backupState));
+        Node node = startNode(config, options, backupState);
         InstantSource clock = node.clock();
         MemoryBudget memory = MemoryBudget.ofHeap();
         NodeDuties duties = new NodeDuties(node);
@@ -212,9 +212,11 @@ record ServerInstance(
     }
 
     /** Starts the node as a cluster member, or as a standalone node, which does not even load Raft. */
-    private static Node startNode(ServerConfig config, Options options, FirstStartCheck firstStart) throws IOException {
+    private static Node startNode(ServerConfig config, Options options, BackupState backupState) throws IOException {
+        FirstStartCheck firstStart = new FirstStartCheck(config, backupState);
         if (config.clustered()) {
             firstStart.checkMember(options);
+            backupState.recordUploadOwed();
             return MemberNode.start(config, options, firstStart::checkLedger);
         }
         if (Files.exists(config.get(DatabaseSettings.DATA_DIR).resolve("shards"))) {
@@ -232,7 +234,8 @@ record ServerInstance(
                 config.get(ClusterSettings.NODE_ID),
                 config.get(ServerSettings.HOST) + ":" + config.get(ServerSettings.PORT),
                 config.get(DatabaseSettings.DISK_WATERMARK),
-                config.get(AuthSettings.ENABLED));
+                config.get(AuthSettings.ENABLED),
+                backupState::recordUploadOwed);
     }
 
     /**

@@ -119,7 +119,7 @@ final class BackupShutdown {
         this.members = members;
         this.leader = leader;
         this.clock = state.environment().clock();
-        this.inheritedDebt = state.statusFile().isUploadOwed();
+        this.inheritedDebt = state.statusFile().wasUploadOwed();
         state.statusFile().saveUploadOwed(true);
         node.answerAbout(HANDOVER_TOPIC, request -> Task.now(() -> takeOver(request)));
     }

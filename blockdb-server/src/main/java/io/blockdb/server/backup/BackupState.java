@@ -151,6 +151,17 @@ public final class BackupState {
     }
 
     /**
+     * Records durably that the backup may lack this server's writes, if a backup is configured. The server must accept
+     * no write before this has succeeded. Otherwise, after a crash, the next process could exit with 0 although the
+     * backup is incomplete.
+     */
+    public void recordUploadOwed() throws IOException {
+        if (environment.bucket() != null) {
+            statusFile.requireUploadOwed();
+        }
+    }
+
+    /**
      * Returns why background erasure must pause, or null if it may run. An empty string means a short, normal pause
      * that health checks do not report. The pause exists because erasure is irreversible, and the backup may contain a
      * legal hold that the database lacks.

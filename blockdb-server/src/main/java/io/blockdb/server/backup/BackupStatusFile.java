@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
  * next process: up to when the backup was complete, whether the final upload at shutdown is still outstanding, and how
  * long another process's lease has been observed.
  *
- * <p>A failure to write the file is only logged. An outdated file errs on the safe side, with one exception: until this
- * process's first successful write, the file may not show an outstanding upload. A corrupt file is treated as left by a
- * crash, with an unknown lag.
+ * <p>The server accepts writes only once the file shows an outstanding upload ({@link #requireUploadOwed}). Any other
+ * failure to write the file is only logged, because an outdated file then errs on the safe side. A corrupt file is
+ * treated as left by a crash, with an unknown lag.
  *
  * <p>Thread-safe.
  */
@@ -42,7 +42,14 @@ final class BackupStatusFile {
     /** The wall-clock time before which the backup has all writes, or null if that is not known. */
     private @Nullable Instant completeAt;
 
+    /** Whether the previous process has left an upload owed. */
+    private final boolean uploadWasOwed;
+
     private boolean uploadOwed;
+
+    /** Whether the file on disk is known to show an owed upload. */
+    private boolean owedOnDisk;
+
     private @Nullable SavedObservation lease;
     private boolean savedByThisProcess;
     private boolean failureLogged;
@@ -63,6 +70,8 @@ final class BackupStatusFile {
             uploadOwed = true;
             lease = null;
         }
+        this.uploadWasOwed = uploadOwed;
+        this.owedOnDisk = uploadOwed;
     }
 
     private Path path() {
@@ -94,6 +103,18 @@ final class BackupStatusFile {
     }
 
     private void save() {
+        try {
+            write();
+            failureLogged = false;
+        } catch (IOException e) {
+            if (!failureLogged) {
+                LOG.warn("{} was not updated for the next start: {}", path(), e.toString());
+            }
+            failureLogged = true;
+        }
+    }
+
+    private void write() throws IOException {
         Properties stored = new Properties();
         stored.setProperty("upload_owed", Boolean.toString(uploadOwed));
         if (completeAt != null) {
@@ -109,25 +130,19 @@ final class BackupStatusFile {
             stored.setProperty("lease.saved_at", lease.time().toString());
             stored.setProperty("lease.saved_at_nanos", Long.toString(lease.nanos()));
         }
-        try {
-            // Write nothing into a directory without a database, because it may belong to something else.
-            if (files.exists(directory.resolve("ledger"))) {
-                ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-                stored.store(bytes, null);
-                AtomicFileWriter.write(
-                        files,
-                        directory,
-                        DataDirectory.BACKUP_STATUS,
-                        DataDirectory.BACKUP_STATUS_TEMPORARY,
-                        bytes.toByteArray(),
-                        bytes.size());
-            }
-            failureLogged = false;
-        } catch (IOException e) {
-            if (!failureLogged) {
-                LOG.warn("{} was not updated for the next start: {}", path(), e.toString());
-            }
-            failureLogged = true;
+        // Write nothing into a directory without a database, because it may belong to something else.
+        if (files.exists(directory.resolve("ledger"))) {
+            ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+            stored.store(bytes, null);
+            owedOnDisk &= uploadOwed; // A write that fails may still have replaced the file.
+            AtomicFileWriter.write(
+                    files,
+                    directory,
+                    DataDirectory.BACKUP_STATUS,
+                    DataDirectory.BACKUP_STATUS_TEMPORARY,
+                    bytes.toByteArray(),
+                    bytes.size());
+            owedOnDisk = uploadOwed;
         }
     }
 
@@ -142,10 +157,19 @@ final class BackupStatusFile {
     }
 
     /**
-     * Returns whether a server on this directory may have acknowledged writes since the last successful final upload.
+     * Returns whether an earlier process on this directory may have acknowledged writes since the last successful final
+     * upload.
      */
-    synchronized boolean isUploadOwed() {
-        return uploadOwed;
+    boolean wasUploadOwed() {
+        return uploadWasOwed;
+    }
+
+    /** Records that a final upload is owed, and throws if the file cannot be written. */
+    synchronized void requireUploadOwed() throws IOException {
+        uploadOwed = true;
+        if (!owedOnDisk) {
+            write();
+        }
     }
 
     synchronized void saveUploadOwed(boolean owed) {

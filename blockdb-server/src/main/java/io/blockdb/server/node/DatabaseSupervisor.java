@@ -60,6 +60,7 @@ final class DatabaseSupervisor {
     private final Path directory;
     private final Options options;
     private final boolean authenticates;
+    private final EmbeddedNode.BeforeWrites beforeWrites;
     private final DiskProbe probe;
     private final ScheduledThreadPoolExecutor thread;
     private final CompletableFuture<BlockDb> firstOpening = new CompletableFuture<>();
@@ -96,8 +97,9 @@ final class DatabaseSupervisor {
      *
      * @param authenticates whether the server authenticates its clients
      */
-    DatabaseSupervisor(Path directory, Options options, boolean authenticates) {
+    DatabaseSupervisor(Path directory, Options options, boolean authenticates, EmbeddedNode.BeforeWrites beforeWrites) {
         this.authenticates = authenticates;
+        this.beforeWrites = beforeWrites;
         this.directory = directory;
         this.options = options.withOpeningCancelled(() -> stopped);
         this.probe = new DiskProbe(
@@ -204,6 +206,13 @@ final class DatabaseSupervisor {
         try {
             // When reopening, never create: a database that has vanished must not be replaced by an empty one.
             BlockDb opened = BlockDb.open(directory, ledgerId.isEmpty() ? options : options.withCreateIfMissing(false));
+            try {
+                beforeWrites.run();
+            } catch (IOException e) {
+                try (opened) {
+                    throw e;
+                }
+            }
             opened.shard().reportAuthentication(authenticates);
             retryWritable = false;
             publish(opened, "");

@@ -27,10 +27,22 @@ public final class EmbeddedNode extends LocalNode {
     private final String ledgerName;
     private volatile Supplier<String> warning = () -> "";
 
+    /** A step that must succeed before clients can write. While it throws, the database is served read-only. */
+    @FunctionalInterface
+    public interface BeforeWrites {
+        void run() throws IOException;
+    }
+
     private EmbeddedNode(
-            Path directory, Options options, String nodeId, String address, long watermark, boolean authenticates) {
+            Path directory,
+            Options options,
+            String nodeId,
+            String address,
+            long watermark,
+            boolean authenticates,
+            BeforeWrites beforeWrites) {
         super(new DiskSpaceMonitor(options.environment().fileSystem(), directory, watermark));
-        this.supervisor = new DatabaseSupervisor(directory, options, authenticates);
+        this.supervisor = new DatabaseSupervisor(directory, options, authenticates, beforeWrites);
         this.nodeId = nodeId;
         this.address = address;
         this.ledgerName = options.ledgerName();
@@ -49,7 +61,20 @@ public final class EmbeddedNode extends LocalNode {
      */
     public static EmbeddedNode start(
             Path directory, Options options, String nodeId, String address, long watermark, boolean authenticates) {
-        EmbeddedNode node = new EmbeddedNode(directory, options, nodeId, address, watermark, authenticates);
+        return start(directory, options, nodeId, address, watermark, authenticates, () -> {});
+    }
+
+    /** Starts a node that runs {@code beforeWrites} each time it has opened its database for writing. */
+    public static EmbeddedNode start(
+            Path directory,
+            Options options,
+            String nodeId,
+            String address,
+            long watermark,
+            boolean authenticates,
+            BeforeWrites beforeWrites) {
+        EmbeddedNode node =
+                new EmbeddedNode(directory, options, nodeId, address, watermark, authenticates, beforeWrites);
         node.supervisor.start();
         return node;
     }

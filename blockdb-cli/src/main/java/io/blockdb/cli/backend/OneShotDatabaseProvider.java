@@ -41,6 +41,11 @@ public final class OneShotDatabaseProvider implements DatabaseProvider {
         return directory;
     }
 
+    /** Returns whether the data directory holds more than one shard. Opens no ledger. */
+    public boolean hasSeveralShards() {
+        return new ShardDirectories(directory, options).held().size() > 1;
+    }
+
     /**
      * Returns a provider for each shard that the data directory holds, or just this provider if the directory has no
      * shard subdirectories.

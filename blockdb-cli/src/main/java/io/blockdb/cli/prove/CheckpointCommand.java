@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
             "Unsigned blocks are first read back from disk and verified, which can take a long time after a large",
             "import. If the directory is read-only, the latest existing checkpoint is printed. Save the output, so",
             "that 'verify --checkpoint' and 'prove-consistency --from' can later compare the ledger with it. A",
-            "sharded database requires --ledger.",
+            "sharded database requires --ledger; without it, a data directory gives only the checkpoint of shard 0.",
             "",
             "Use --roots when you close an accounting period. Before signing, it records the entry count of each",
             "proved table in the ledger, in all shards. After an admin has done so, readers and auditors can also",
@@ -62,6 +62,11 @@ public final class CheckpointCommand extends BaseCommand {
             return printPrevious();
         }
         DatabaseProvider source = ledger.one(database());
+        if (ledger.omitsShardsOf(source)) {
+            messages()
+                    .note("this directory has several shards, and this checkpoint covers only shard 0. Select each"
+                            + " ledger with --ledger; 'key' shows their ids");
+        }
         if (roots) {
             writeRoots();
         }

@@ -66,7 +66,8 @@ public final class LedgerOption {
     }
 
     /**
-     * Returns the ledger that {@code --ledger} names or, if the option is absent, the only ledger.
+     * Returns the ledger that {@code --ledger} names or, if the option is absent, the only ledger. For a directory with
+     * several shards, that is shard 0.
      *
      * @throws UsageException if the option is absent and a server has several ledgers
      */
@@ -77,6 +78,11 @@ public final class LedgerOption {
                     + shards.layout().ledgers());
         }
         return named(source);
+    }
+
+    /** Returns whether the option is absent, and {@code source} is a directory that has several shards. */
+    boolean omitsShardsOf(DatabaseProvider source) {
+        return written == null && source instanceof OneShotDatabaseProvider directory && directory.hasSeveralShards();
     }
 
     /** Returns whether {@code --ledger} is absent or names the given ledger. */

@@ -81,6 +81,18 @@ final class ShardDefinitionsTest {
     }
 
     @Test
+    void theCheckpointOfADirectorySaysThatItCoversOneShard() throws Exception {
+        try (Site site = new Site(temp, 2)) {
+            site.start(List.of("a"), Map.of());
+            site.eventually("--url", site.url("a"), "table", "create", "people");
+            site.stop();
+            assertHas(
+                    "covers only shard 0",
+                    site.run("-d", site.path("a"), "checkpoint").err());
+        }
+    }
+
+    @Test
     void aDifferenceIsNamedEverywhereAndEndsWithTheRepeatedCommand() throws Exception {
         try (Site site = new Site(temp, 2)) {
             loseChangesInShardZero(site);

@@ -181,7 +181,7 @@ class OpenApiTest {
     @Test
     void everyParameterThatIsReadIsDescribed() throws IOException {
         Pattern read = Pattern.compile(
-                "(?:queryParams?\\(|(?:number|flag|requiredText|bytes)\\(\\s*(?:ctx|texts),\\s*)\"([a-z_]+)\"");
+                "(?:queryParams?\\(|(?:number|flag|requiredText|bytes)\\(\\s*(?:ctx|parameters),\\s*)\"([a-z_]+)\"");
         Set<String> inSource = new TreeSet<>();
         try (Stream<Path> files = Files.walk(Path.of("src/main/java/io/blockdb/server/http"))) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {

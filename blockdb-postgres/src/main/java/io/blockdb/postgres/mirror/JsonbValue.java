@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record's value, converted to JSON that PostgreSQL's {@code jsonb} accepts. NUL and lone surrogates become U+FFFD,
+ * A record's value, converted to JSON that PostgreSQL's type jsonb accepts. NUL and lone surrogates become U+FFFD,
  * and a number that {@code numeric} might not hold becomes a string. One unusual field therefore does not hide the
  * record's other fields from queries.
  *

@@ -11,7 +11,7 @@ import java.io.IOException;
 final class ClockHealth {
     private ClockHealth() {}
 
-    /** Writes the object {@code clock}, whose times are in microseconds since the Unix epoch. */
+    /** Writes the JSON object, whose times are in microseconds since the Unix epoch. */
     static void write(JsonGenerator json, Clocks clocks) throws IOException {
         json.writeObjectFieldStart("clock");
         json.writeNumberField("time", clocks.time());

@@ -424,6 +424,34 @@ public final class Admin {
         ResponseFields unused = runner.call(AdminCalls.removeMember(node).within(longest));
     }
 
+    /**
+     * The leader of one shard before and after {@link #transferLeadership}.
+     *
+     * @param shard the shard's number; 0 in an unsharded cluster
+     * @param formerLeader the {@code node_id} of the leader before the request
+     * @param leader the {@code node_id} of the leader after the request
+     */
+    public record ShardLeader(int shard, String formerLeader, String leader) {}
+
+    /**
+     * Makes another member the leader, and waits until it is elected. In a sharded cluster, the balancer returns a
+     * shard's leadership after 10 minutes, or when the former leader has restarted.
+     *
+     * @param from the {@code node_id} of the member whose leadership is transferred, or null for whichever member leads
+     * @param to the new leader's {@code node_id}, or null for any other healthy member
+     * @param shard the only shard to transfer, or null for all. Shards that {@code to} does not hold then keep their
+     *     leader
+     * @param longest the timeout of each attempt
+     * @return the leader of each selected shard; one element in an unsharded cluster
+     * @throws RefusedException if the server rejects the request, for example because the new leader is down or behind
+     */
+    public List<ShardLeader> transferLeadership(
+            @Nullable String from, @Nullable String to, @Nullable Integer shard, Duration longest) {
+        return runner.call(AdminCalls.transferLeadership(from, to, shard).within(longest)).stream()
+                .map(each -> new ShardLeader(each.shard(), each.formerLeader(), each.leader()))
+                .toList();
+    }
+
     /** Sends a request to each ledger, and concatenates the returned lists. */
     private <T> List<T> ofEachLedger(Function<@Nullable LedgerId, ApiCall<List<T>>> request) {
         return ledgers().stream()

@@ -196,6 +196,23 @@ class AdminTest {
     }
 
     @Test
+    void leadershipIsTransferredOnlyInACluster() throws IOException {
+        RefusedException alone =
+                assertThrows(RefusedException.class, () -> admin.transferLeadership(null, null, null, MINUTE));
+        assertTrue(alone.getMessage().contains("not a member of a cluster"), alone::getMessage);
+        String reply = "{\"success\":true,\"leaders\":[{\"shard\":2,\"former_leader\":\"a\",\"leader\":\"b\"}]}";
+        try (Front front = Front.alone((request, self) -> Front.Reply.json(200, reply));
+                BlockDbClient member = BlockDbClient.builder(front.url()).build()) {
+            assertEquals(
+                    List.of(new Admin.ShardLeader(2, "a", "b")),
+                    member.admin().transferLeadership("a", "b", 2, MINUTE));
+            assertEquals(
+                    List.of("{\"from\":\"a\",\"to\":\"b\",\"shard\":2}"),
+                    front.requests.stream().map(each -> each.text()).toList());
+        }
+    }
+
+    @Test
     void membersAreAddedAndRemoved() throws IOException {
         try (Front front = Front.alone((request, self) -> Front.Reply.json(200, "{\"success\":true}"));
                 BlockDbClient member = BlockDbClient.builder(front.url()).build()) {

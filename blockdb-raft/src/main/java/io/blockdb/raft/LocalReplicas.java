@@ -266,7 +266,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
                 host.config.raftAddress(),
                 problem,
                 member.isLeader(),
-                member.canLead(),
+                member.canLead() && !member.membership().hasYielded(),
                 member.canSign(),
                 member.group().term(),
                 member.group().members().all().stream().map(Voter::of).toList(),

@@ -197,6 +197,11 @@ final class MemberRequestHandler implements MemberService.Handler {
     }
 
     @Override
+    public void yieldLeadership(@Nullable String nodeId) throws IOException {
+        membership.yieldLeadership(nodeId);
+    }
+
+    @Override
     public boolean replace(MembershipChange change) throws IOException {
         return membership.replace(change);
     }

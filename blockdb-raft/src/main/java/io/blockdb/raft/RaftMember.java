@@ -50,6 +50,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
@@ -633,6 +634,12 @@ public final class RaftMember implements AutoCloseable {
      */
     public void remove(String nodeId) throws IOException {
         membership.remove(nodeId);
+    }
+
+    /** Transfers the leadership of an unsharded cluster at an operator's request; see {@link LeadershipTransfer}. */
+    public void transferLeadership(LeadershipTransfer.Request request, Consumer<LeadershipTransfer.Result> results)
+            throws IOException {
+        new LeadershipTransfer(host, request, () -> List.of(LeadershipTransfer.Group.of(this))).run(results);
     }
 
     /**

@@ -38,6 +38,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.ratis.util.FileUtils;
@@ -343,6 +344,19 @@ public final class ShardedMember implements AutoCloseable {
                 .filter(shard -> ClusterTopology.names(topology.voters(shard), nodeId)
                         || (topology.of(shard).isEmpty() && !topology.members().isEmpty()))
                 .count();
+    }
+
+    /** Transfers the leadership of one or all shards at an operator's request; see {@link LeadershipTransfer}. */
+    public void transferLeadership(LeadershipTransfer.Request request, Consumer<LeadershipTransfer.Result> results)
+            throws IOException {
+        new LeadershipTransfer(host, request, this::groups).run(results);
+    }
+
+    private List<LeadershipTransfer.Group> groups() {
+        ClusterTopology topology = topology();
+        return IntStream.range(0, count())
+                .mapToObj(shard -> LeadershipTransfer.Group.of(topology, shard))
+                .toList();
     }
 
     /** Finishes the calls in progress, transfers the leadership of all shards, and closes all databases. */

@@ -12,6 +12,7 @@ import picocli.CommandLine.Command;
             ClusterHealthCommand.class,
             ClusterAddCommand.class,
             ClusterRemoveCommand.class,
+            ClusterTransferLeadershipCommand.class,
             ClusterBalanceCommand.class,
             ClusterRecoverCommand.class,
             ClusterCompareCommand.class,

@@ -154,6 +154,9 @@ final class ProductionFindings {
         if (health.text("state").equals("starting")) {
             throw new IOException("the server is still starting");
         }
+        if (health.text("state").equals("removed")) {
+            throw new IOException("the server was removed from its cluster");
+        }
         return health;
     }
 

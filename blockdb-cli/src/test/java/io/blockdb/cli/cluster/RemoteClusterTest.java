@@ -145,6 +145,36 @@ class RemoteClusterTest {
     }
 
     @Test
+    void aLeadershipTransferSaysWhatHappenedToEachShard() {
+        server.json(200, "{'success':true,'leaders':[{'shard':0,'former_leader':'a','leader':'b'}]}")
+                .json(
+                        200,
+                        "{'success':true,'leaders':[{'shard':0,'former_leader':'a','leader':'b'},"
+                                + "{'shard':1,'former_leader':'b','leader':'b'},"
+                                + "{'shard':2,'former_leader':'a','leader':'a'},"
+                                + "{'shard':3,'former_leader':'c','leader':'c'}]}")
+                .problem(409, "Conflict", "there is no shard 9", "");
+        CliHarness.Result unsharded = cli.run("cluster", "transfer-leadership");
+        assertEquals("b is now the leader, instead of a\n", unsharded.done());
+        assertEquals("", unsharded.err());
+        CliHarness.Result sharded = cli.run("cluster", "transfer-leadership", "--from", "a", "--to", "b");
+        assertEquals("""
+                shard 0: b is now the leader, instead of a
+                shard 1: b is already the leader
+                shard 2: a remains the leader, because b holds no replica
+                shard 3: c remains the leader
+                """, sharded.out());
+        assertTrue(sharded.err().contains("the balancer returns"), sharded.err());
+        cli.run("cluster", "transfer-leadership", "--shard", "9").failed(3, "Error: there is no shard 9");
+        assertEquals(
+                List.of(
+                        "POST /cluster/transfer-leadership {}",
+                        "POST /cluster/transfer-leadership {\"from\":\"a\",\"to\":\"b\"}",
+                        "POST /cluster/transfer-leadership {\"shard\":9}"),
+                server.asked().stream().map(Asked::toString).toList());
+    }
+
+    @Test
     void membersComeAndGo() {
         server.json(200, "{'success':true,'message':'Node added successfully'}")
                 .json(200, "{'success':true,'message':'Node removed successfully'}")

@@ -337,6 +337,39 @@ public final class AdminCalls {
                 .slow());
     }
 
+    /** The node IDs of a shard's leader before and after {@link #transferLeadership}. */
+    public record ShardLeader(int shard, String formerLeader, String leader) {
+        public boolean isTransferred() {
+            return !leader.equals(formerLeader);
+        }
+    }
+
+    /**
+     * Transfers leadership. Without {@code from} and {@code to}, a repeated request would transfer it again, so it is
+     * then never retried after an unknown outcome.
+     */
+    public static ApiCall<List<ShardLeader>> transferLeadership(
+            @Nullable String from, @Nullable String to, @Nullable Integer shard) {
+        ApiRequest.Idempotency idempotency =
+                from == null && to == null ? ApiRequest.Idempotency.UNSAFE_WRITE : ApiRequest.Idempotency.SAFE_WRITE;
+        return ApiRequest.post("/cluster/transfer-leadership", idempotency, json -> {
+                    if (from != null) {
+                        json.writeStringField("from", from);
+                    }
+                    if (to != null) {
+                        json.writeStringField("to", to);
+                    }
+                    if (shard != null) {
+                        json.writeNumberField("shard", shard);
+                    }
+                })
+                .slow()
+                .reading(answer -> answer.objects(
+                        "leaders",
+                        each -> new ShardLeader(
+                                (int) each.number("shard"), each.text("former_leader"), each.text("leader"))));
+    }
+
     static ApiCall<ResponseFields> done(ApiRequest request) {
         return request.reading(fields -> fields);
     }

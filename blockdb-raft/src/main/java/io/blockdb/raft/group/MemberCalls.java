@@ -1,11 +1,13 @@
 package io.blockdb.raft.group;
 
 import io.blockdb.raft.calls.MemberChannels;
+import io.blockdb.raft.calls.MemberRefusedException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.protocol.RaftPeer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The blocking {@link MemberService} calls that members use to form, join and leave a group. The simulation overrides
@@ -18,6 +20,9 @@ public class MemberCalls {
     public static final long CHANGE_MILLIS = 30_000;
 
     private static final long CONFIRM_MILLIS = 5_000;
+
+    /** The timeout of a leadership transfer, in which the leader may try several followers. */
+    private static final long YIELD_MILLIS = 10_000;
 
     /** The timeout for notifying a server of its removal. Ratis takes about a second to leave a group. */
     private static final long DISMISS_MILLIS = 3_000;
@@ -50,6 +55,14 @@ public class MemberCalls {
 
     public void remove(RaftPeer leader, MembershipChange change) throws IOException {
         MemberService.change(channels.to(leader), change, CHANGE_MILLIS);
+    }
+
+    /** Asks a leader to transfer leadership to the member {@code to}, or to any follower if that is null. */
+    public void yieldLeadership(String leader, String raftAddress, @Nullable String to) throws IOException {
+        if (!MemberService.yieldLeadership(channels.to(raftAddress), to, YIELD_MILLIS)) {
+            throw new MemberRefusedException("the leader '" + leader + "' runs an older release, which transfers"
+                    + " leadership only when it stops. Stop it, and upgrade it");
+        }
     }
 
     public void invite(String address, String inviter) throws IOException {

@@ -68,6 +68,7 @@ public final class MemberService {
             Rpc.method(Rpc.MEMBER, "LogState", MethodType.BIDI_STREAMING);
     private static final MethodDescriptor<byte[], byte[]> CHANGE = Rpc.method(Rpc.MEMBER, "Change", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> REPLACE = Rpc.method(Rpc.MEMBER, "Replace", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> YIELD = Rpc.method(Rpc.MEMBER, "Yield", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> INVITE = Rpc.method(Rpc.MEMBER, "Invite", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> DISMISS = Rpc.method(Rpc.MEMBER, "Dismiss", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> STATE = Rpc.method(Rpc.MEMBER, "State", MethodType.UNARY);
@@ -152,6 +153,9 @@ public final class MemberService {
          * without adding the server, if the replaced member has been removed.
          */
         boolean replace(MembershipChange change) throws IOException;
+
+        /** Transfers leadership to a follower, or to any if {@code nodeId} is null. Throws except on the leader. */
+        void yieldLeadership(@Nullable String nodeId) throws IOException;
 
         /** Invites this server to join the cluster of the member at {@code raftAddress}. Returns immediately. */
         void invite(String raftAddress) throws IOException;
@@ -246,6 +250,10 @@ public final class MemberService {
                 .addMethod(
                         LOG_END,
                         unary(workers, request -> handler.logState(null).encode()))
+                .addMethod(YIELD, unary(workers, request -> {
+                    handler.yieldLeadership(request.length == 0 ? null : new String(request, UTF_8));
+                    return NOTHING;
+                }))
                 .addMethod(CHANGE, unary(workers, request -> {
                     handler.change(MembershipChange.decode(request));
                     return NOTHING;
@@ -471,6 +479,23 @@ public final class MemberService {
             }
             change(leader, change, timeoutMillis);
             return true;
+        }
+    }
+
+    /**
+     * Asks the leader to transfer leadership to a follower, or to any if {@code nodeId} is null. Returns false if its
+     * release lacks this call.
+     */
+    public static boolean yieldLeadership(Channel leader, @Nullable String nodeId, long timeoutMillis)
+            throws IOException {
+        try {
+            call(leader, YIELD, nodeId == null ? NOTHING : nodeId.getBytes(UTF_8), timeoutMillis);
+            return true;
+        } catch (IOException e) {
+            if (Status.fromThrowable(e).getCode() != Status.Code.UNIMPLEMENTED) {
+                throw e;
+            }
+            return false;
         }
     }
 

@@ -16,6 +16,7 @@ import io.blockdb.raft.group.ReplicationGroup;
 import io.blockdb.raft.log.GroupIds;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -40,6 +41,9 @@ public final class Membership {
 
     private static final long RETRY_MILLIS = 50;
 
+    /** How long the shard balancer does not return leadership that this member has yielded. */
+    private static final long YIELD_NANOS = TimeUnit.MINUTES.toNanos(10);
+
     private final ReplicationGroup group;
     private final MemberCalls calls;
     private final PeerDirectory peerDirectory;
@@ -48,6 +52,9 @@ public final class Membership {
     private final Predicate<RaftPeer> inCluster;
     private final Supplier<CompletableFuture<Void>> catchUp;
     private final Consumer<String> onRemoved;
+
+    /** The monotonic time, in nanoseconds, of the last transfer by {@link #yieldLeadership}; null if there was none. */
+    private volatile @Nullable Long yieldedAt;
 
     /** Rejects a joining server whose release is too old for the cluster. */
     @FunctionalInterface
@@ -296,6 +303,75 @@ public final class Membership {
         } else if (failure != null) {
             throw failure;
         }
+    }
+
+    /**
+     * Transfers leadership at an operator's request, and returns when the follower has won its election. Writes pause
+     * during a transfer, so only followers that are healthy and up to date are tried.
+     *
+     * @param nodeId the new leader; null for any follower
+     * @throws MemberRefusedException if no such follower takes over; the message gives the reason
+     * @throws IOException if this member is not the leader
+     */
+    public void yieldLeadership(@Nullable String nodeId) throws IOException {
+        List<RaftPeer> candidates = new ArrayList<>(group.followers());
+        requireLeading();
+        if (nodeId != null) {
+            candidates.removeIf(follower -> !Voter.nameOf(follower.getId()).equals(nodeId));
+        }
+        if (candidates.isEmpty()) {
+            throw new MemberRefusedException(
+                    nodeId == null
+                            ? "'" + config.nodeId() + "' is the only voting member"
+                            : "'" + nodeId + "' does not vote now, as while it is being replaced. Try again later");
+        }
+        Collections.rotate(candidates, group.shard()); // Spread one member's shards over its followers.
+        List<String> obstacles = new ArrayList<>();
+        for (RaftPeer follower : candidates) {
+            String obstacle = obstacleToLeading(follower);
+            if (obstacle.isEmpty()) {
+                try {
+                    yieldedAt = config.clock().nanos();
+                    group.transferLeadership(follower);
+                    return;
+                } catch (IOException e) {
+                    LOG.info("{} did not take over the leadership: {}", follower, e.toString());
+                    requireLeading();
+                    obstacle = "did not take over in time; it may be behind, or the members are being changed";
+                }
+            }
+            obstacles.add("'" + Voter.nameOf(follower.getId()) + "' " + obstacle);
+        }
+        throw new MemberRefusedException("'" + config.nodeId() + "' remains the leader: " + String.join("; ", obstacles)
+                + ". Try again when 'cluster health' reports no problem");
+    }
+
+    private void requireLeading() throws IOException {
+        if (!group.leads()) {
+            throw new IOException("'" + config.nodeId() + "' is not the leader now");
+        }
+    }
+
+    /** Returns why a follower should not become the leader, or an empty string if it may. */
+    private String obstacleToLeading(RaftPeer follower) {
+        MemberInfo info = group.isLost(follower) ? null : peerDirectory.fetchInfo(follower);
+        if (info == null) {
+            return "does not respond";
+        }
+        if (!info.details().problem().isEmpty()) {
+            return "is behind or does not serve (" + info.details().problem() + ")";
+        }
+        return info.details().canLead() ? "" : "is unfit to lead, for example because of its disk or its clock";
+    }
+
+    /**
+     * Returns whether this member has yielded leadership in the last ten minutes, and has not restarted since. It then
+     * reports to the shard balancer that it cannot lead, because the balancer would undo the transfer within seconds.
+     * The member can still win an election.
+     */
+    public boolean hasYielded() {
+        Long at = yieldedAt;
+        return at != null && config.clock().nanos() - at < YIELD_NANOS;
     }
 
     /**

@@ -91,7 +91,7 @@ public record ClusterTopology(List<Voter> members, List<ReplicaStatus> replicas)
                         shard,
                         next,
                         "leaders are spread evenly",
-                        fit ? "" : next.nodeId() + " cannot lead it now"));
+                        fit ? "" : next.nodeId() + " cannot lead it now, or has just transferred leadership"));
             }
         }
         return moves;

@@ -11,7 +11,7 @@ import java.util.List;
  * @param raftAddress where other members reach the server
  * @param problem why the replica accepts no requests or is unhealthy; empty if it is healthy
  * @param leads whether the replica is the shard's leader
- * @param canLead whether it is fit to be the leader
+ * @param canLead whether the balancer may make it the leader: it is fit, and has not just yielded leadership
  * @param canSign whether it has a signing key that verifiers can trace back to an older key
  * @param term its current Raft term
  * @param voters the members in its Raft configuration, including those that are being replaced

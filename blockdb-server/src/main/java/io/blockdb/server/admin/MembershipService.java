@@ -1,6 +1,7 @@
 package io.blockdb.server.admin;
 
 import io.blockdb.db.BlockDb;
+import io.blockdb.raft.LeadershipTransfer;
 import io.blockdb.raft.placement.RebalanceMove;
 import io.blockdb.server.node.ClusterHealth;
 import io.blockdb.server.node.ClusterStatus;
@@ -10,8 +11,11 @@ import io.blockdb.server.node.NodeStatus;
 import io.blockdb.server.node.ShardStatus;
 import io.blockdb.server.security.AccessGuard;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reports the cluster's health and shard placement, and adds and removes members.
@@ -51,6 +55,9 @@ public final class MembershipService {
             String cause,
             int lossesSurvived,
             List<ClusterHealth.Problem> problems) {}
+
+    /** The node IDs of a shard's leader before and after a request to transfer leadership. */
+    public record Leader(int shard, String formerLeader, String leader) {}
 
     MembershipService(Node node) {
         this.node = node;
@@ -119,5 +126,24 @@ public final class MembershipService {
     public void remove(AccessGuard guard, String nodeId) throws IOException {
         String unused = guard.confirmAdmin();
         node.removeMember(nodeId);
+    }
+
+    /**
+     * Transfers leadership ({@link Node#transferLeadership}), and records each transfer in the security log. Returns
+     * the results in the order of the shards.
+     */
+    public List<Leader> transferLeadership(
+            AccessGuard guard, @Nullable String from, @Nullable String to, @Nullable Long shard) throws IOException {
+        String unused = guard.confirmAdmin();
+        List<Leader> results = new ArrayList<>();
+        node.transferLeadership(new LeadershipTransfer.Request(from, to, shard), result -> {
+            results.add(new Leader(result.shard(), result.formerLeader(), result.leader()));
+            if (!result.leader().equals(result.formerLeader())) {
+                guard.done("transferred the leadership" + (node.shards() == null ? "" : " of shard " + result.shard())
+                        + " from " + result.formerLeader() + " to " + result.leader());
+            }
+        });
+        results.sort(Comparator.comparingInt(Leader::shard));
+        return results;
     }
 }

@@ -5,11 +5,13 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.io.Environment;
+import io.blockdb.raft.LeadershipTransfer;
 import io.blockdb.service.Consistency;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -219,6 +221,12 @@ public final class EmbeddedNode extends LocalNode {
 
     @Override
     public void removeMember(String member) throws IOException {
+        throw alone();
+    }
+
+    @Override
+    public void transferLeadership(LeadershipTransfer.Request request, Consumer<LeadershipTransfer.Result> results)
+            throws IOException {
         throw alone();
     }
 

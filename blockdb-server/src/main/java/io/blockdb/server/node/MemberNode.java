@@ -5,6 +5,7 @@ import io.blockdb.db.MemberFiles;
 import io.blockdb.db.Options;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.io.DiskFileSystem;
+import io.blockdb.raft.LeadershipTransfer;
 import io.blockdb.raft.RaftMember;
 import io.blockdb.raft.ShardedMember;
 import io.blockdb.raft.calls.MemberRefusedException;
@@ -28,6 +29,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -402,26 +404,38 @@ public final class MemberNode extends ReplicaNode {
         return defaultHandler.apply(request);
     }
 
-    /** An operation that adds or removes a cluster member. */
+    /** An operation that changes the cluster's members or its leader. */
     private interface Change {
         void on(RaftMember member) throws IOException;
     }
 
     @Override
     public void addMember(String nodeId, String raftAddress) throws IOException {
-        change(replica -> replica.add(nodeId, raftAddress));
+        change("the members were not changed", replica -> replica.add(nodeId, raftAddress));
     }
 
     @Override
     public void removeMember(String nodeId) throws IOException {
         NodeShards all = shards;
         change(
+                "the members were not changed",
                 all == null
                         ? replica -> replica.remove(nodeId)
                         : replica -> all.all().replicas().remove(nodeId));
     }
 
-    private void change(Change change) throws IOException {
+    @Override
+    public void transferLeadership(LeadershipTransfer.Request request, Consumer<LeadershipTransfer.Result> results)
+            throws IOException {
+        NodeShards all = shards;
+        change(
+                "the leadership transfer is not confirmed",
+                all == null
+                        ? replica -> replica.transferLeadership(request, results)
+                        : replica -> all.all().replicas().transferLeadership(request, results));
+    }
+
+    private void change(String failure, Change change) throws IOException {
         RaftMember replica = member();
         try {
             change.on(replica);
@@ -430,7 +444,7 @@ public final class MemberNode extends ReplicaNode {
         } catch (NotServedException e) {
             throw new UnavailableException(String.valueOf(e.getMessage()));
         } catch (IOException e) {
-            throw new UnavailableException("the members were not changed: " + e.getMessage());
+            throw new UnavailableException(failure + ": " + e.getMessage());
         }
     }
 

@@ -11,6 +11,7 @@ import io.blockdb.db.Principals;
 import io.blockdb.db.RevisionScope;
 import io.blockdb.db.Stats;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.raft.LeadershipTransfer;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.ErasedValue;
 import io.blockdb.service.HostedStore;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -325,6 +327,15 @@ public interface Node extends Replica, AutoCloseable {
      * @throws ChangeRefusedException if the member cannot be removed; the message gives the reason
      */
     void removeMember(String nodeId) throws IOException;
+
+    /**
+     * Transfers leadership, and returns when the new leaders are elected.
+     *
+     * @param results receives the result of each shard that succeeds, even if another shard fails
+     * @throws ChangeRefusedException if a transfer is not possible; the message gives the reason
+     */
+    void transferLeadership(LeadershipTransfer.Request request, Consumer<LeadershipTransfer.Result> results)
+            throws IOException;
 
     /** Completes all submitted writes, and closes the database. */
     @Override

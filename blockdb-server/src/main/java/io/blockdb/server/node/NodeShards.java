@@ -7,6 +7,7 @@ import io.blockdb.db.DutyStatus;
 import io.blockdb.db.ErasedRevisions;
 import io.blockdb.db.Principals;
 import io.blockdb.db.RevisionScope;
+import io.blockdb.raft.LeadershipTransfer;
 import io.blockdb.raft.RaftMember;
 import io.blockdb.raft.ShardService;
 import io.blockdb.raft.ShardedMember;
@@ -326,6 +327,12 @@ public final class NodeShards {
         @Override
         public void removeMember(String nodeId) throws IOException {
             member.removeMember(nodeId);
+        }
+
+        @Override
+        public void transferLeadership(LeadershipTransfer.Request request, Consumer<LeadershipTransfer.Result> results)
+                throws IOException {
+            member.transferLeadership(request, results);
         }
 
         /** Does nothing, because the {@link MemberNode} owns and closes the replica. */

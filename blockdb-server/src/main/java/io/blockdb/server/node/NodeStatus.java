@@ -17,6 +17,8 @@ public record NodeStatus(State state, String cause) {
         DISK_FULL,
         /** The node serves only reads. */
         READ_ONLY,
+        /** The node serves nothing, because it was removed from its cluster. */
+        REMOVED,
         /** The node serves nothing, because the server is stopping or has lost its directory lock. */
         STOPPED
     }

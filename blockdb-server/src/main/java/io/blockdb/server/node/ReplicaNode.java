@@ -13,6 +13,7 @@ import io.blockdb.ledger.DiskFullException;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.raft.RaftMember;
 import io.blockdb.raft.group.MemberStatus;
+import io.blockdb.raft.membership.MemberState;
 import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.service.Consistency;
@@ -149,7 +150,8 @@ abstract class ReplicaNode extends LocalNode {
         try {
             replica = member();
         } catch (UnavailableException e) {
-            return new NodeStatus(NodeStatus.State.STARTING, String.valueOf(e.getMessage()));
+            return new NodeStatus(
+                    isRemoved() ? NodeStatus.State.REMOVED : NodeStatus.State.STARTING, String.valueOf(e.getMessage()));
         }
         Throwable failure = replica.failure();
         if (failure == null) {
@@ -183,6 +185,12 @@ abstract class ReplicaNode extends LocalNode {
                 ? new NodeStatus(
                         status.state(), lag.isEmpty() ? replica.clockWarning() : "this member is behind: " + lag)
                 : status;
+    }
+
+    private boolean isRemoved() {
+        RaftMember replica = started();
+        MemberState state = replica == null ? null : replica.state();
+        return state instanceof MemberState.Leaving || state instanceof MemberState.Removed;
     }
 
     @Override

@@ -204,7 +204,7 @@ public final class AccessGuard {
     }
 
     /** Records in the security log that the caller has made a change. */
-    void done(String what) {
+    public void done(String what) {
         authenticator.trail().done(request, caller().id(), what);
     }
 }

@@ -4,8 +4,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The security log, which records denied requests, logins, and changes to principals, permissions, retention and legal
- * holds. It uses its own logger, {@code io.blockdb.audit}, which can have a separate file.
+ * The security log, which records denied requests, logins, leadership transfers, and changes to principals,
+ * permissions, retention and legal holds. It uses its own logger, {@code io.blockdb.audit}, which can have a separate
+ * file.
  *
  * <p>The only client input that it records is the request path and the names of tables and holds. Headers, query
  * strings and unknown login names are omitted, because they may contain secrets: people type passwords into the name

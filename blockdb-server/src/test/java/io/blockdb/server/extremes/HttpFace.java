@@ -51,7 +51,7 @@ final class HttpFace implements Face {
                 .forEach(path -> path.getValue().properties().stream()
                         .filter(method -> method.getValue().has("operationId"))
                         .forEach(method -> all.add(method.getKey() + " " + path.getKey())));
-        all.removeIf(operation -> operation.matches(".* /cluster/(add|remove).*"));
+        all.removeIf(operation -> operation.matches(".* /cluster/(add|remove|transfer-leadership).*"));
         return all;
     }
 

@@ -36,7 +36,12 @@ record ClusterResource(Node node, MembershipService members) {
                 new Route(HandlerType.GET, "/cluster/balance", RouteAccess.READ, this::balance),
                 new Route(HandlerType.GET, "/membership", RouteAccess.OPEN, this::addresses),
                 new Route(HandlerType.POST, "/cluster/add", RouteAccess.ADMIN, RequestBodyReader.small(this::add)),
-                new Route(HandlerType.DELETE, "/cluster/remove/{node_id}", RouteAccess.ADMIN, this::remove));
+                new Route(HandlerType.DELETE, "/cluster/remove/{node_id}", RouteAccess.ADMIN, this::remove),
+                new Route(
+                        HandlerType.POST,
+                        "/cluster/transfer-leadership",
+                        RouteAccess.ADMIN,
+                        RequestBodyReader.small(this::transferLeadership)));
     }
 
     private void status(Context ctx) {
@@ -95,6 +100,18 @@ record ClusterResource(Node node, MembershipService members) {
     private void remove(Context ctx) throws IOException {
         members.remove(HttpArguments.guard(ctx), ctx.pathParam("node_id"));
         done(ctx, "Node removed successfully");
+    }
+
+    private void transferLeadership(Context ctx) throws IOException {
+        JsonBody body = HttpArguments.body(ctx, "from", "to", "shard");
+        String from = body.text("from");
+        String to = body.text("to");
+        if (from != null && from.equals(to)) {
+            throw HttpProblem.invalid("from and to must name different members");
+        }
+        Long shard = body.has("shard") ? body.number("shard", 0) : null;
+        List<MembershipService.Leader> leaders = members.transferLeadership(HttpArguments.guard(ctx), from, to, shard);
+        HttpReplies.success(ctx, json -> RecordJson.field(json, "leaders", leaders));
     }
 
     private static void done(Context ctx, String message) {

@@ -210,6 +210,11 @@ final class Asking {
             assertFalse(answer.header("X-Request-Id").isEmpty(), () -> what + ": " + answer);
             checkHeaders(response, answer, problems);
             checkBody(response, answer, problems);
+            boolean choosesType = target().contains("raw=true")
+                    || Stream.of(allHeaders()).anyMatch(header -> header.startsWith("Accept:"));
+            if (!choosesType && !answer.body().isEmpty() && !isStandardContent(response, answer)) {
+                problems.add("the default type is not under content, where other tools look for it");
+            }
             assertTrue(problems.isEmpty(), () -> what + ": " + problems + "\n" + answer);
             reached.add(what);
             return answer;
@@ -254,6 +259,11 @@ final class Asking {
             }
         }
         problems.add("the type " + type + " is not described");
+    }
+
+    private static boolean isStandardContent(Map<String, @Nullable Object> response, Answer answer) {
+        return JsonTree.object(response.getOrDefault("content", Map.of())).keySet().stream()
+                .anyMatch(type -> plain(type).equals(plain(answer.header("Content-Type"))));
     }
 
     private static String plain(String type) {

@@ -9,9 +9,11 @@ record AskingAboutMembers(Asking asking) {
         asking.request("membership").expect(200);
         asking.request("clusterAdd").expect(409);
         asking.request("clusterRemove").expect(409);
+        asking.request("clusterTransferLeadership").expect(409);
         server.changeMembers(true);
         asking.request("clusterAdd").expect(200);
         asking.request("clusterRemove").expect(200);
+        asking.request("clusterTransferLeadership").expect(200);
         asking.request("erase").expect(200);
         asking.request("eraseRevisions").expect(200);
         asking.request("clusterHealth").expect(200);

@@ -83,7 +83,8 @@ class OpenApiTest {
                         .map(media -> JsonTree.object(media).get("schema"))
                         .distinct()
                         .toList();
-                if (schemas.size() > 1) {
+                // The first type is the default. If that is text, JSON must be listed too, for clients that request it.
+                if (schemas.size() > 1 && content.keySet().iterator().next().endsWith("json")) {
                     problems.add(at + " has several types: move all but JSON to x-other-content");
                 }
                 schemas.forEach(schema -> checkTypes(at, schema == null ? Map.of() : schema, problems));

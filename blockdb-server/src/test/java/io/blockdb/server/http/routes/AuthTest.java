@@ -156,6 +156,7 @@ class AuthTest {
         expected.put("POST /api/v1/erase", ".....A.");
         expected.put("POST /cluster/add", ".....A.");
         expected.put("DELETE /cluster/remove/node2", ".....A.");
+        expected.put("POST /cluster/transfer-leadership", ".....A.");
         expected.put("POST /api/v1/auth/principals", ".....A.");
         expected.put("DELETE /api/v1/auth/principals/0", ".....A.");
         expected.put("POST /api/v1/auth/principals/0/grants", ".....A.");

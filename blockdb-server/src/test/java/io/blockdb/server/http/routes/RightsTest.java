@@ -156,6 +156,7 @@ class RightsTest {
                     rows(ADMIN, "POST /api/v1/ledger/keys/rotate", "POST /api/v1/backup", "GET /cluster/locks"),
                     rows(ADMIN, "POST /api/v1/ledger/keys/stolen"),
                     rows(ADMIN, "POST /cluster/add", "DELETE /cluster/remove/{node_id}"),
+                    rows(ADMIN, "POST /cluster/transfer-leadership"),
                     rows(ADMIN, "POST /api/v1/auth/principals", "DELETE /api/v1/auth/principals/{id}"),
                     rows(
                             ADMIN,

@@ -2,6 +2,7 @@
 
 import "./job.js";
 import "./activity.js";
+import "./add-delete.js";
 import "./admin.js";
 import "./auditor.js";
 import "./changes.js";

@@ -117,6 +117,35 @@ test("a key that repeats is never guessed, and warns if it is chosen", async (t)
   assert.ok(await server.admin.get("b", { table: "trail" }));
 });
 
+test("an export that names other tables warns before it is written, and the result names them", async (t) => {
+  const server = await sharded;
+  await server.admin.createTable("live-orders", { policy: "versioned" });
+  await server.admin.put("o1", "today", { table: "live-orders" });
+  const page = await tab(t, server, server.token);
+  await visit(page, "import");
+  const lines = [
+    { table: "live-orders", key: "o1", value: "monday" },
+    { table: "old-notes", key: "n1", value: "kept" },
+  ];
+  await drop(page, "orders-monday.jsonl", lines.map((line) => `${JSON.stringify(line)}\n`).join(""));
+  const before = await textOf(page);
+  assert.match(before, /not written to “orders-monday”\. The table “live-orders” is versioned.*“old-notes” is new/);
+  assert.match(before, /1 row replaces a record that the table already has/);
+  assert.doesNotMatch(before, /Create it with a history/);
+  await mustBeAccessible(page, "the warning about other tables");
+  await set(page, "Table", "live-orders");
+  assert.match(await textOf(page), /not written only to “live-orders”/);
+  assert.equal((await server.admin.get("o1", { table: "live-orders" }))?.text(), "today");
+  await press(page, "Write 2 records");
+  assert.match(await textOf(page), /2 records were written to the tables live-orders, old-notes\./);
+
+  await drop(page, "old-notes.jsonl", '{"table":"old-notes","key":"n2","value":"more"}\n');
+  assert.doesNotMatch(await textOf(page), /names its own tables/);
+  await press(page, "Write 1 record");
+  await press(page, "old-notes");
+  assert.match(await textOf(page), /2 records/);
+});
+
 test("the user picks the sheet of a workbook", async (t) => {
   const server = await single;
   const page = await tab(t, server, server.token);

@@ -55,6 +55,38 @@ function jsonOf({ place, type, text }, typed) {
 }
 
 /**
+ * Renders the form fields for a reference, such as a ticket number.
+ * @param {import("./page.js").Page} page
+ */
+export const referenceFields = ({ user }) =>
+  html`<label>Reference (optional) <input name="reference" placeholder="such as a ticket: T-874" /></label>
+    ${user.who.principal ? nothing : html`<label>Your user id, if you give a reference <input name="user" autocapitalize="none" /></label>`}`;
+
+/**
+ * Returns the request fields that record the user's reference. The ledger stores a reference only together with an end
+ * user. The principal's id serves as that end user, because its name must remain erasable.
+ * @param {import("./page.js").Page} page
+ * @param {import("./admin.js").Field} field
+ */
+export function authorIn(page, field) {
+  const [reference, user] = [field("reference").trim(), page.user.who.principal || field("user").trim()];
+  if (reference && !user) {
+    throw new Error("nobody is logged in, so a reference needs your user id: enter it too");
+  }
+  return reference ? { on_behalf_of: user, reference } : {};
+}
+
+/**
+ * Renders the warning that a reference is permanent, if the user has entered one.
+ * @param {import("./page.js").Page} page
+ * @param {import("./admin.js").Field} field
+ */
+export function referenceWarning(page, field) {
+  const { reference } = authorIn(page, field);
+  return reference ? html`Nobody can erase its reference, “${stored(reference)}”.` : nothing;
+}
+
+/**
  * Returns the form that writes a corrected value, on condition that the record has not changed meanwhile.
  * @param {import("./page.js").Page} page
  * @param {import("./revisions.js").Revision} revision the record's latest revision
@@ -90,33 +122,18 @@ export function correctionForm(page, { table, key, sequence, expiresAt }, text) 
     </label>`,
   );
   const whole = html`<label>Value <textarea name="whole" rows="6" spellcheck="false" .value=${text}></textarea></label>`;
-  const { principal } = page.user.who;
-  const reason = html`<label>Reference (optional) <input name="reference" placeholder="such as a ticket: T-874" /></label>
-    ${principal ? nothing : html`<label>Your user id, if you give a reference <input name="user" autocapitalize="none" /></label>`}`;
-  /**
-   * Returns the request fields that record the user's reference, such as a ticket number. The ledger stores a reference
-   * only together with an end user. The principal's id serves as that end user, because its name must remain erasable.
-   * @param {import("./admin.js").Field} field
-   */
-  const authorIn = (field) => {
-    const [reference, user] = [field("reference").trim(), principal || field("user").trim()];
-    if (reference && !user) {
-      throw new Error("nobody is logged in, so a reference needs your user id: enter it too");
-    }
-    return reference ? { on_behalf_of: user, reference } : {};
-  };
   return {
     title: "Correct the record",
     verb: "Save the correction",
     next: "Review",
     content: [
       inputs.length > 0 ? html`${inputs}<details><summary>Edit the whole value</summary>${whole}</details>` : whole,
-      reason,
+      referenceFields(page),
     ],
     warnings: (field) => [
       html`${differencesView(value, corrected(field))}
         <p>The history keeps the old value, and records this correction for ever.
-          ${authorIn(field).reference ? html`Nobody can erase its reference, “${stored(field("reference").trim())}”.` : nothing}
+          ${referenceWarning(page, field)}
           ${expiresAt ? html`The record stays valid until ${time(expiresAt)}.` : nothing}</p>`,
     ],
     async send(field) {
@@ -126,7 +143,7 @@ export function correctionForm(page, { table, key, sequence, expiresAt }, text) 
         throw new Error(CONFLICT);
       }
       const write = { table, encoding: "base64", key: toBase64(key), value: toBase64(corrected(field)) };
-      const body = { ...write, ...authorIn(field), if_sequence: sequence, expires_at: expiresAt };
+      const body = { ...write, ...authorIn(page, field), if_sequence: sequence, expires_at: expiresAt };
       await change(page, "put", { body }).catch((error) => {
         throw error instanceof RefusedError && error.reason === "CONDITION_FAILED" ? new Error(CONFLICT) : error;
       });

@@ -31,6 +31,7 @@ import { counted, digits, sentence } from "./text.js";
  * @property {number} existing
  * @property {number} failed
  * @property {number} expired
+ * @property {string[]} tables the tables that are written. The lines of an export name their own
  * @property {number} [repeated_keys]
  * @property {number} [replacing]
  * @property {string[]} not_checked

@@ -246,15 +246,21 @@ function dropZone(job, choose, busy) {
 function jobView(job, tables, createVersioned) {
   const { page, report, choices } = job;
   const table = tables.find(({ name }) => name === choices.table);
-  if (report && !report.dry_run) {
-    const shown = report.rows.find((row) => row.table)?.table ?? choices.table;
-    const link = page.user.sees(shown)
-      ? html` <a href=${address("table", { table: shown })}>Open the table</a>`
+  const written = report?.tables ?? [];
+  const overridden = written.some((name) => name !== choices.table);
+  const replaced =
+    report && tables.some(({ name, policy }) => policy === "versioned" && written.includes(name))
+      ? replacements(report)
       : nothing;
+  if (report && !report.dry_run) {
+    const names = written.map((name, i) => [
+      i > 0 ? ", " : ` to ${written.length > 1 ? "the tables" : "the table"} `,
+      page.user.sees(name) ? html`<a href=${address("table", { table: name })}>${stored(name)}</a>` : stored(name),
+    ]);
     return html`<div role="status">
-        ${notice("good", html`${counted(report.imported, "record was", "records were")} written.${link}`)}
+        ${notice("good", html`${counted(report.imported, "record was", "records were")} written${names}.`)}
       </div>
-      ${table?.policy === "versioned" ? replacements(report) : nothing}${reportView(report)}`;
+      ${replaced}${reportView(report)}`;
   }
   const writable = tables.filter(({ name }) => page.user.writes(name)).map(({ name }) => name);
   const versioned = table?.policy === "versioned" && page.user.reads(table.name);
@@ -272,16 +278,40 @@ function jobView(job, tables, createVersioned) {
     ${job.problem ? headView(job.head) : nothing}
     ${
       report
-        ? html`${table?.policy === "versioned" ? replacements(report) : nothing}${reportView(report, Boolean(job.checking))}
+        ? html`${replaced}${reportView(report, Boolean(job.checking))}
+            ${overridden ? overrideWarning(choices.table, written, tables) : nothing}
             <section class="card title decision">
-              <span>${rule}</span>
+              <span>${overridden ? html`This writes to ${stored(written.join(", "))}.` : rule}</span>
               <span class="row">
-                ${!table && page.user.isAdmin ? action(page, "Create it with a history", () => createVersioned(job)) : nothing}
+                ${!table && !overridden && page.user.isAdmin ? action(page, "Create it with a history", () => createVersioned(job)) : nothing}
                 ${writeButton(job, report)}
               </span>
             </section>`
         : nothing
     }`;
+}
+
+/**
+ * Renders the warning that an export is written to the tables that its lines name, instead of the chosen one.
+ * @param {string} chosen
+ * @param {string[]} written
+ * @param {Table[]} existing
+ */
+function overrideWarning(chosen, written, existing) {
+  const effectOn = (/** @type {string} */ name) => {
+    const policy = existing.find((table) => table.name === name)?.policy;
+    return policy === "versioned"
+      ? "is versioned. The file’s records replace those with the same key."
+      : policy
+        ? "is write-once. Its records can never be corrected."
+        : "is new, and can never be removed. It is write-once, unless the file defines it otherwise.";
+  };
+  return notice(
+    "warn",
+    html`<strong>This file names its own tables, so it is not written ${written.includes(chosen) ? "only " : ""}to “${stored(chosen)}”.</strong>
+      ${written.map((name) => html`<p>The table “${stored(name)}” ${effectOn(name)}</p>`)}
+      <p>To copy an export into another table, use <code>blockdb-cli import FILE --into TABLE</code>.</p>`,
+  );
 }
 
 /** @param {Job} job */

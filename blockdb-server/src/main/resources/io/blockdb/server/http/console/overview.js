@@ -1,5 +1,7 @@
-// The Overview page, which shows whether the history is intact, recent writes, and any problems of the server.
+// The Overview page, which shows whether the history is intact, recent writes, and the server's state.
 
+import { additionForm } from "./add-delete.js";
+import { formButton } from "./admin.js";
 import { Chart } from "./chart.js";
 import { parseTime } from "./client/find/times.js";
 import { dutiesCard } from "./duties.js";
@@ -9,15 +11,17 @@ import { Check } from "./marks.js";
 import { clusterOf } from "./members.js";
 import { address } from "./page.js";
 import { action, heading, icon, notice, stored, time } from "./parts.js";
-import { healthReport } from "./server.js";
-import { counted, explained, sentence, visible } from "./text.js";
+import { healthReport, unless } from "./server.js";
+import { counted, explained, sentence, sizeOf, visible } from "./text.js";
 
 /**
  * @typedef {import("./page.js").Page} Page
  * @typedef {{anchor: string, shard: number, state: string, accepted_at: number, problem: string}} Anchor
  * @typedef {{status: string, cause?: string, integrity_verified: boolean, integrity: string, warnings: string[],
  *   anchors?: Anchor[], duties?: import("./duties.js").Duty[],
- *   clock: {time: number}}} Health
+ *   clock: {time: number}, version: string, backup?: Backup}} Health
+ * @typedef {{state: "active" | "standby" | "waiting" | "failing" | "stopped", lag_ms: number}} Backup
+ * @typedef {{storage: {total_size_bytes: number, writable_bytes: number}, shards?: unknown[]}} Stats
  * @typedef {{blockchain_valid: boolean, failures?: {reason: string, height: number}[]}} Report
  */
 
@@ -104,6 +108,46 @@ function anchoredTile(anchors) {
     : tile("Last anchored", at > 0 ? time(at) : "Not yet", html`The server sends its checkpoints to ${stored(names)}.`);
 }
 
+/**
+ * The heading for each state of the continuous backup, and what to add to it.
+ * @type {Record<Backup["state"], [string, string]>}
+ */
+const BACKUP_STATES = {
+  active: ["Active", ""],
+  standby: ["Standby", "In a cluster, another member writes it."],
+  waiting: ["Waiting", "Another database writes to this backup."],
+  failing: ["Failing", "Tell the administrator."],
+  stopped: ["Stopped", "Tell the administrator."],
+};
+
+/** @param {Health} health */
+function backupTile({ backup, clock }) {
+  if (!backup) {
+    const none = html`<span class="tag warn">None</span>`;
+    return tile("Continuous backup", none, "The setting backup.url is empty. Snapshot backups are not shown here.");
+  }
+  const [name, remark] = BACKUP_STATES[backup.state];
+  const works = backup.state === "active" || backup.state === "standby";
+  const lag = backup.lag_ms > 0 ? html`It may lack writes since ${time(clock.time - backup.lag_ms * 1000)}.` : nothing;
+  const current = backup.state === "active" && backup.lag_ms === 0 ? "It has all writes." : nothing;
+  return tile("Continuous backup", works ? name : html`<span class="tag bad">${name}</span>`, [
+    remark,
+    " ",
+    lag,
+    current,
+  ]);
+}
+
+/** @param {Stats | undefined | null} stats undefined while they are loading, and null if they are unavailable */
+function diskTile(stats) {
+  if (!stats) {
+    return tile("Disk use", stats === null ? "Unknown" : "…", nothing);
+  }
+  const { total_size_bytes: used, writable_bytes: free } = stats.storage;
+  const scope = stats.shards ? "For one replica of each shard. " : "";
+  return tile("Disk use", sizeOf(used), `${scope}This server has room for ${sizeOf(free)} more.`);
+}
+
 /** @type {import("./page.js").Open} */
 export async function open(page) {
   const { db, user, signal } = page;
@@ -139,6 +183,17 @@ export async function open(page) {
     clusterOf(page).then((found) => {
       cluster = found;
     }),
+  );
+  /** @type {Stats | undefined | null} */
+  let stats;
+  inBackground(
+    unless([401, 403], /** @type {Promise<Stats>} */ (db.request("/stats", { signal })))
+      .then((found) => {
+        stats = found;
+      })
+      .finally(() => {
+        stats ??= null;
+      }),
   );
   let duties = health.duties ?? [];
   if (user.audits && duties.length > 0) {
@@ -177,7 +232,9 @@ export async function open(page) {
       : user.writes()
         ? ["import", "Import a file"]
         : undefined;
-    const actions = onward && html`<a class="button send" href=${address(onward[0])}>${onward[1]}</a>`;
+    // Other users add a record on the Browse pages.
+    const adding = user.writes() && !user.sees() ? formButton(page, additionForm(page)) : nothing;
+    const actions = onward && html`${adding}<a class="button send" href=${address(onward[0])}>${onward[1]}</a>`;
     const dutyFails = duties.some(({ problem }) => problem);
     const verifying = user.audits ? action(page, "Verify now", verify) : "An auditor can start a verification.";
     return html`${heading("Overview", { actions })}
@@ -190,6 +247,10 @@ export async function open(page) {
           ${tile("Signed", signed.finding.problem ? "Unknown" : blocks, signed.mark())}
           ${tile("All blocks last verified", Number.isNaN(verified) ? "Not since startup" : time(verified), verifying)}
           ${anchoredTile(health.anchors ?? [])}
+        </div>
+        <div class="tiles" aria-busy=${stats === undefined}>
+          ${tile("Version", visible(health.version), "The release of BlockDB that this server runs.")}
+          ${diskTile(stats)} ${backupTile(health)}
         </div>
       </section>
       ${[...new Set([...warnings, ...problems])].map((warning) => notice("warn", warning))}

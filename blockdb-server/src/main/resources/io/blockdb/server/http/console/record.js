@@ -1,5 +1,6 @@
 // The page of one record, which shows its current value, and who changed what and when.
 
+import { deletionForm } from "./add-delete.js";
 import { formButton } from "./admin.js";
 import { startsWith } from "./client/reads.js";
 import { correctionForm } from "./correct.js";
@@ -144,8 +145,8 @@ function present({ changes, more, present: read, check }) {
 }
 
 /**
- * Renders the buttons that correct the record and erase its values, where the user's permissions and the table's
- * settings allow.
+ * Renders the buttons that correct the record, delete it and erase its values, where the user's permissions and the
+ * table's settings allow.
  * @param {Page} page
  * @param {import("./revisions.js").Table} table
  * @param {History} history
@@ -154,11 +155,14 @@ function present({ changes, more, present: read, check }) {
 function editButtons(page, table, history, held) {
   const { changes, more } = history;
   const newest = (more ? history.present : changes.at(-1))?.revision;
-  const text = newest?.value && !hasExpired(newest, Date.now() * 1000) ? textOf(newest.value) : undefined;
-  const corrects = table.policy === "versioned" && !table.name.startsWith("_") && page.user.writes(table.name);
+  const exists = newest && !newest.deleted && !hasExpired(newest, Date.now() * 1000);
+  const text = exists && newest.value ? textOf(newest.value) : undefined;
+  const { name, policy } = table;
+  const edits = policy === "versioned" && !name.startsWith("_") && page.user.writes(name) && page.user.reads(name);
   const erases =
     table.erasable && page.user.isAdmin && !held && (more || changes.some(({ revision }) => revision.value));
-  return html`${corrects && newest && text !== undefined ? formButton(page, correctionForm(page, newest, text)) : nothing}
+  return html`${edits && exists && text !== undefined ? formButton(page, correctionForm(page, newest, text)) : nothing}
+    ${edits && exists ? formButton(page, deletionForm(page, table, newest)) : nothing}
     ${erases ? action(page, "Erase a value", () => offerErasure(page, table, history)) : nothing}`;
 }
 

@@ -1,5 +1,7 @@
 // The Tables page, which lists the tables that the user may see.
 
+import { additionForm } from "./add-delete.js";
+import { formButton } from "./admin.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { address } from "./page.js";
 import { heading, stored } from "./parts.js";
@@ -10,7 +12,8 @@ import { counted } from "./text.js";
 export async function open(page) {
   const [all, holds] = await Promise.all([tablesOf(page, { sizes: true }), holdsOf(page)]);
   const tables = all.filter(({ name, entries }) => name !== "default" || entries !== 0);
-  return () => html`${heading("Tables", { below: "Each entry is one write: a new record, a change or a deletion." })}
+  const actions = page.user.writes() ? formButton(page, additionForm(page)) : undefined;
+  return () => html`${heading("Tables", { below: "Each entry is one write: a new record, a change or a deletion.", actions })}
     ${
       tables.length === 0
         ? html`<p class="card empty">

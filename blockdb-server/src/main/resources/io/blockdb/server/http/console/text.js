@@ -57,6 +57,16 @@ export const grouped = (decimal) => decimal.replace(/(?<=^-?\d+)(?=(\d{3})+(\.|$
 export const counted = (number, one, many = one + "s") => `${digits(number)} ${number === 1 ? one : many}`;
 
 /**
+ * Formats a size in decimal units, such as "1.2 MB".
+ * @param {number} bytes
+ */
+export function sizeOf(bytes) {
+  const units = ["bytes", "kB", "MB", "GB", "TB", "PB"];
+  const power = units.findLastIndex((_, i) => i === 0 || bytes >= 1000 ** i);
+  return `${digits(Number((bytes / 1000 ** power).toFixed(1)))} ${units[power]}`;
+}
+
+/**
  * Describes the length of a partly loaded list, such as "25 of 171 records".
  * @param {{rows: unknown[], more: boolean}} list
  * @param {string} noun

@@ -10,7 +10,7 @@ import io.blockdb.cli.backend.ShardDirectories;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.cli.check.ProofFile;
 import io.blockdb.cli.check.TrustedKeys;
-import io.blockdb.cli.options.RemoteShards;
+import io.blockdb.cli.options.RemoteDatabaseProvider;
 import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.options.StateDirectory;
 import io.blockdb.cli.output.Column;
@@ -274,7 +274,7 @@ public final class AuditCommand extends SentenceCommand {
         }
 
         List<AuditResult> all() throws IOException {
-            RemoteDatabase server = RemoteShards.serverOf(database());
+            RemoteDatabase server = root().remote() ? RemoteDatabaseProvider.required(root(), "audit") : null;
             return server != null
                     ? onServer(server)
                     : inDirectory(Objects.requireNonNull(database().directory()));

@@ -1,5 +1,6 @@
 package io.blockdb.cli.options;
 
+import io.blockdb.cli.backend.TransactionDatabaseProvider;
 import io.blockdb.cli.output.Streams;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
@@ -17,7 +18,7 @@ public final class Confirmation {
     public static final String CANCELLED = "cancelled: nothing was written";
 
     /**
-     * How long {@link #askOrContinue} waits for an answer. There is a limit because a program may run the command on a
+     * How long {@link #askOrContinue} and the line editor wait for an answer. There is a limit because a program may run the command on a
      * pseudo-terminal, and must not hang.
      */
     private static final Duration ANSWER_TIMEOUT = Duration.ofMinutes(1);
@@ -105,14 +106,24 @@ public final class Confirmation {
     }
 
     /**
-     * Asks a question, waits for the answer without a timeout, and returns whether it is yes.
+     * Asks a question, and returns whether the answer is yes. Only in interactive mode does the question time out.
      *
      * @param effect what the command would do, for the error message
-     * @throws UsageException if there is no terminal, or in interactive mode or {@code tx run}. The user must then pass
-     *     {@code --yes}
+     * @throws UsageException if there is no terminal or no answer, or if a script is running or a transaction is open,
+     *     which could time out during the prompt. The user must then pass {@code --yes}
      */
     public static boolean ask(CliSession session, String question, String effect) throws IOException {
         Streams streams = session.streams();
+        Prompter prompter = session.prompter();
+        if (prompter != null && !(session.shared() instanceof TransactionDatabaseProvider)) {
+            session.out().flush();
+            String answer = prompter.answer(
+                    question + " [y/N] ", session.clock().instant().plus(ANSWER_TIMEOUT));
+            if (answer != null) {
+                return isYes(answer);
+            }
+            show(session, "\n");
+        }
         if (!isOnTerminal(session) || session.shared() != null) {
             throw new UsageException(effect + ": confirm it with --yes");
         }

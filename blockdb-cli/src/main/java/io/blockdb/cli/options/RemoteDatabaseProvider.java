@@ -34,7 +34,10 @@ public final class RemoteDatabaseProvider implements DatabaseProvider {
         if (root.database() instanceof RemoteDatabaseProvider source) {
             return source.database;
         }
-        throw new UsageException(what + " needs a server: name one with --url");
+        throw new UsageException(
+                root.remote()
+                        ? what + " does not work while a transaction is open: commit or rollback first"
+                        : what + " needs a server: name one with --url");
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.blockdb.cli;
 
 import io.blockdb.cli.options.CliSession;
+import io.blockdb.cli.options.IneffectiveOptions;
 import io.blockdb.cli.options.RootCommand;
 import io.blockdb.cli.options.SourceTimeResolver;
 import io.blockdb.cli.options.TypoSuggestions;
@@ -121,6 +122,9 @@ public final class Cli {
         line.setColorScheme(
                 CommandLine.Help.defaultColorScheme(session.style() == Style.COLOURED ? Ansi.ON : Ansi.OFF));
         try {
+            for (String warning : IneffectiveOptions.warnings(parsed, (RootCommand) line.getCommand())) {
+                session.messages().warning(warning);
+            }
             SourceTimeResolver.resolve(parsed, (RootCommand) line.getCommand());
         } catch (IOException | RuntimeException e) {
             return fail(e, debug(line));

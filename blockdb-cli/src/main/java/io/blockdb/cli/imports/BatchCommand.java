@@ -106,7 +106,8 @@ public final class BatchCommand extends SentenceCommand {
     }
 
     private List<OperationLine> read() throws IOException {
-        OperationParser parser = new OperationParser(table.toWrite(), new LifetimeClock(this::lifetimeBegin));
+        TableName defaultTable = table.toWrite();
+        OperationParser parser = new OperationParser(defaultTable, new LifetimeClock(this::lifetimeBegin));
         List<OperationLine> operations = new ArrayList<>();
         long bytes = 0;
         try (LineSource source = FileArgument.open(file.toString(), session())) {
@@ -129,6 +130,15 @@ public final class BatchCommand extends SentenceCommand {
         if (operations.isEmpty()) {
             throw new UsageException(
                     "there is no operation in " + (file.toString().equals("-") ? "standard input" : file));
+        }
+        if (table.given() && !parser.defaultTableUsed()) {
+            operations.stream()
+                    .map(OperationLine::table)
+                    .filter(named -> !named.equals(defaultTable))
+                    .findFirst()
+                    .ifPresent(named -> messages()
+                            .warning("--table has no effect, because every line names its own table, such as '" + named
+                                    + "'"));
         }
         return operations;
     }

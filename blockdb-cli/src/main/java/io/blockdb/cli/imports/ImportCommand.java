@@ -259,6 +259,9 @@ public final class ImportCommand extends SentenceCommand {
         }
         try (LineSource source = FileArgument.open(file, session());
                 OperationInput operations = open(source, name)) {
+            if (input.layout().sheet() != null) {
+                options.ignoredByWorkbook().forEach(messages()::warning);
+            }
             String hidden = input.layout().hidden();
             if (hidden != null && stopOnWarning && !dryRun) {
                 messages().error(hidden);

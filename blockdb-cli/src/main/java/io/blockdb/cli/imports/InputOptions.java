@@ -3,6 +3,7 @@ package io.blockdb.cli.imports;
 import io.blockdb.imports.rows.DataFormat;
 import io.blockdb.imports.rows.FileOptions;
 import io.blockdb.imports.rows.TypeOptions;
+import io.blockdb.text.UsageException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -115,5 +116,19 @@ final class InputOptions {
                 footer.rows(),
                 sheet,
                 array);
+    }
+
+    /** Returns warnings about the options that a workbook ignores. With a text file, they apply or are rejected. */
+    List<String> ignoredByWorkbook() {
+        List<String> warnings = new ArrayList<>();
+        if (inputFormat != null && inputFormat != DataFormat.XLSX) {
+            warnings.add("--format has no effect, because the file is a workbook");
+        }
+        try {
+            List<String> unused = given().types().names();
+        } catch (UsageException e) {
+            warnings.add("an option has no effect: " + e.getMessage());
+        }
+        return warnings;
     }
 }

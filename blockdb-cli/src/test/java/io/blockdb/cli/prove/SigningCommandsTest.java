@@ -295,7 +295,7 @@ final class SigningCommandsTest {
         assertEquals(
                 Files.readString(cli.directory().resolve("keys/ANCHOR")),
                 Files.readString(temp.resolve("other/anchor")));
-        cli.run("checkpoint", "--checkpoint-interval", "x")
+        cli.run("interactive", "--checkpoint-interval", "x")
                 .failed(
                         2,
                         "Error: --checkpoint-interval must be a time from 0s to 365d (a number alone is seconds), found 'x'");

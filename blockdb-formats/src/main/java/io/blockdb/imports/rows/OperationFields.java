@@ -61,6 +61,7 @@ final class OperationFields {
     }
 
     private final TableName defaultTable;
+    private boolean defaultTableUsed;
     private final InstantSource clock;
 
     private String type = "put";
@@ -207,6 +208,7 @@ final class OperationFields {
         if (ttlSeconds != 0 && expiresAt != 0) {
             throw new UsageException("ttl_seconds and expires_at contradict each other");
         }
+        defaultTableUsed |= table == null;
         return new OperationLine(
                 number,
                 delete,
@@ -226,6 +228,11 @@ final class OperationFields {
         }
         type = "put";
         return (OperationLine) line(number);
+    }
+
+    /** Returns whether any operation so far has named no table. */
+    boolean defaultTableUsed() {
+        return defaultTableUsed;
     }
 
     private byte[] decode(String what, byte[] written) {

@@ -45,6 +45,11 @@ public final class OperationParser {
         this.objects = objects;
     }
 
+    /** Returns whether any operation so far has named no table, and has therefore got the default table. */
+    public boolean defaultTableUsed() {
+        return fields.defaultTableUsed();
+    }
+
     /**
      * Parses a JSON object that describes a put or a delete.
      *

@@ -23,7 +23,7 @@ public record TypeOptions(
      *
      * @throws UsageException if an option is malformed, or would have no effect
      */
-    List<String> names() {
+    public List<String> names() {
         List<ColumnType> given = types.stream().map(TypeOptions::type).toList();
         if (decimalComma && decimalPoint) {
             throw new UsageException("--decimal-comma and --decimal-point are mutually exclusive");

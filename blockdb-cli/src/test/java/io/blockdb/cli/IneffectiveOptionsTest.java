@@ -155,7 +155,7 @@ final class IneffectiveOptionsTest {
 
         cli.input(named).run("batch", "-", "-t", "orders").done();
         cli.input(named).run("batch", "-").done();
-        cli.input(named + "{\"key\":\"b\",\"value\":\"2\"}\n")
+        cli.input(named.replace("orders", "sales") + "{\"key\":\"b\",\"value\":\"2\"}\n")
                 .run("batch", "-", "-t", "copy")
                 .done();
     }

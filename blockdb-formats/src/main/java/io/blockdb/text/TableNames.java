@@ -1,6 +1,7 @@
 package io.blockdb.text;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.format.SystemTables;
 
 /** Parses table names from user input, and reports invalid ones as usage errors. */
 public final class TableNames {
@@ -24,5 +25,13 @@ public final class TableNames {
             throw new UsageException("table '" + name + "': names that begin with _ are reserved, and read-only");
         }
         return table;
+    }
+
+    /** Returns whether every database has the table, even without entries: the default table, or a system table. */
+    public static boolean isBuiltIn(TableName table) {
+        return table.equals(TableName.DEFAULT)
+                || SystemTables.KNOWN.contains(table)
+                || table.equals(SystemTables.REQUESTS)
+                || table.equals(SystemTables.PARTS);
     }
 }

@@ -34,14 +34,13 @@ public final class VerifySelection {
             return null;
         }
         byte[] key = scope.key();
-        if (key != null && scope.fromHeight() == 0) {
+        if (key != null && scope.fromHeight() == 0 && !scope.quick()) {
             return missingKey(table, key);
         }
         if (key != null) {
             return database.open().history(table, key, 0, 1, 1).revisions().isEmpty() ? missingKey(table, key) : null;
         }
-        boolean exists = table.isSystem()
-                || table.equals(TableName.DEFAULT)
+        boolean exists = TableNames.isBuiltIn(table)
                 || database.open().tables(false).stream()
                         .anyMatch(each -> each.info().name().equals(table));
         return exists ? null : NOTHING_VERIFIED + "there is no table '" + table + "'";

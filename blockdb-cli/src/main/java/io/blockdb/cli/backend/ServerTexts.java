@@ -37,6 +37,11 @@ public final class ServerTexts {
         return Pattern.compile("is pending: \\d").matcher(message(failure)).find();
     }
 
+    /** Returns whether a state proof was rejected because the table is not proved or does not exist. */
+    public static boolean saysTableIsNotProved(Exception rejection) {
+        return message(rejection).contains("' is not proved; an admin");
+    }
+
     // ---- Errors that only older servers return
 
     /**

@@ -273,4 +273,9 @@ public final class TrustedKeys {
         }
         return parsed;
     }
+
+    /** Returns whether a text contains something that looks like a public key. */
+    public static boolean occurIn(String text) {
+        return KEY.matcher(text).find();
+    }
 }

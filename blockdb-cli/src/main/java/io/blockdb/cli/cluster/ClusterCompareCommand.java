@@ -15,6 +15,7 @@ import io.blockdb.proof.ShardLayout;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -65,6 +66,10 @@ final class ClusterCompareCommand extends RecordsCommand {
     public Integer call() throws IOException {
         OutputFormat format = format();
         root().requireDirectory("cluster compare", "run it on the machine of the member");
+        if (other != null && isOwnDirectory(other)) {
+            throw new UsageException(
+                    "nothing was compared: " + other + " is this member's directory. Name that of another member");
+        }
         ShardDirectories own = new ShardDirectories(root().directory(), Options.defaults());
         ShardDirectories theirs = other == null ? null : new ShardDirectories(other, Options.defaults());
         boolean same = true;
@@ -141,5 +146,10 @@ final class ClusterCompareCommand extends RecordsCommand {
         String condition = "if you give up " + (history.equals("this") ? "this" : "the other") + " history, run '";
         fork.protections(ledger, command -> messages().note(condition + Text.printable(command) + "'"));
         return count;
+    }
+
+    private boolean isOwnDirectory(Path directory) throws IOException {
+        Path own = root().directory();
+        return Files.exists(own) && Files.exists(directory) && Files.isSameFile(own, directory);
     }
 }

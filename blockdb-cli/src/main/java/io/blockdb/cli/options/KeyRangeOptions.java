@@ -6,6 +6,7 @@ import io.blockdb.proof.StateQuestion;
 import io.blockdb.text.Encoding;
 import io.blockdb.text.UsageException;
 import io.blockdb.text.WriteLimits;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -47,10 +48,14 @@ public final class KeyRangeOptions {
         KeyRange unused = range();
         byte[] prefixBytes = bytes("--prefix", prefix);
         byte[] start = bytes("--from", from);
+        byte[] end = bytes("--to", to);
+        if (start != null && end != null && Arrays.compareUnsigned(start, end) > 0) {
+            throw new UsageException("nothing was verified: --from is after --to, so no key can be in the range");
+        }
         try {
             return prefixBytes != null
                     ? StateQuestion.prefix(table, prefixBytes)
-                    : StateQuestion.range(table, start == null ? new byte[0] : start, bytes("--to", to));
+                    : StateQuestion.range(table, start == null ? new byte[0] : start, end);
         } catch (IllegalArgumentException e) {
             throw new UsageException(String.valueOf(e.getMessage()));
         }

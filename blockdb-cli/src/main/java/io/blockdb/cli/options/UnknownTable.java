@@ -5,6 +5,8 @@ import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.Database;
 import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.db.TableInfo;
+import io.blockdb.text.TableNames;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -13,13 +15,13 @@ import java.util.Optional;
 public final class UnknownTable {
     private UnknownTable() {}
 
-    /** Prints a note if the table does not exist. The default table and system tables are never reported. */
+    /** Prints a note if the table does not exist. The default table and the system tables always exist. */
     public static void note(Database db, TableName name, ErrorOutput messages) throws IOException {
         missingTableMessage(db, name).ifPresent(messages::note);
     }
 
     /**
-     * Throws if the table does not exist, unless it is the default table or a system table. This is for commands whose
+     * Throws if the table does not exist. This is for commands whose
      * empty result could be mistaken for a successful check.
      */
     public static void refuse(Database db, TableName name) throws IOException {
@@ -29,8 +31,16 @@ public final class UnknownTable {
         }
     }
 
+    /** Throws a usage error if the table does not exist. This is for an empty result that would get a check mark. */
+    public static void refuseCheck(Database db, TableName name) throws IOException {
+        Optional<String> message = missingTableMessage(db, name);
+        if (message.isPresent()) {
+            throw new UsageException("nothing was verified: " + message.get());
+        }
+    }
+
     private static Optional<String> missingTableMessage(Database db, TableName name) throws IOException {
-        if (name.isSystem() || name.equals(TableName.DEFAULT)) {
+        if (TableNames.isBuiltIn(name)) {
             return Optional.empty();
         }
         List<String> known = names(db);

@@ -107,6 +107,7 @@ public final class CheckedDiff {
             if (e instanceof RefusedException refused && refused.isMissingMoment()) {
                 throw new UsageException("--from or --to: " + refused.detail());
             }
+            ProvedRead.refuseUnknownTable(source, query.table(), e);
             throw CheckedDatabase.failure(session, e);
         }
     }

@@ -4,10 +4,12 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.Database;
 import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.backend.ServerTexts;
 import io.blockdb.cli.backend.TransactionDatabase;
 import io.blockdb.cli.backend.TransactionDatabaseProvider;
 import io.blockdb.cli.check.StateRows;
 import io.blockdb.cli.options.CliSession;
+import io.blockdb.cli.options.UnknownTable;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.client.AsOf;
 import io.blockdb.client.ProvedReceipt;
@@ -135,7 +137,19 @@ public final class ProvedRead {
                     ? committed.signing(db -> read(db, null, visitor, evidence))
                     : CheckedDatabase.reading(committed, (db, cannotSign) -> read(db, cannotSign, visitor, null));
         } catch (RuntimeException e) {
+            refuseUnknownTable(committed, question.table(), e);
             throw CheckedDatabase.failure(session, e);
+        }
+    }
+
+    /** Throws if a state proof has failed because its table does not exist. The failure itself says "not proved". */
+    static void refuseUnknownTable(DatabaseProvider source, TableName table, RuntimeException failure)
+            throws IOException {
+        if (ServerTexts.saysTableIsNotProved(failure)) {
+            source.reading(db -> {
+                UnknownTable.refuse(db, table);
+                return table;
+            });
         }
     }
 
@@ -179,6 +193,9 @@ public final class ProvedRead {
         receipt = read instanceof ReceiptRead receipts ? receipts.receipt() : null;
         shards = checked.trusted().all();
         checked.remember();
+        if (!proved && rows.count() == 0) {
+            UnknownTable.refuseCheck(db, question.table());
+        }
         return CheckedDatabase.noted(session, read.verdict());
     }
 

@@ -375,11 +375,13 @@ public final class VerifyCommand extends SentenceCommand {
                 throw new UsageException(
                         "--checkpoint " + file + " is not a checkpoint: it has " + Files.size(file) + " bytes");
             }
+            String text = SavedText.decode(Files.readAllBytes(file));
             try {
-                Checkpoint kept = SavedText.checkpoint(SavedText.decode(Files.readAllBytes(file)));
+                Checkpoint kept = SavedText.checkpoint(text);
                 claims.add(new RootClaim(file.toString(), kept, keys));
             } catch (MalformedException e) {
-                throw new UsageException("--checkpoint " + file + " is not a checkpoint: " + e.getMessage());
+                throw new UsageException("--checkpoint " + file + " is not a checkpoint: " + e.getMessage()
+                        + (TrustedKeys.occurIn(text) ? ". Pass a public key with --verifier-key" : ""));
             }
         }
         return claims;

@@ -98,6 +98,11 @@ public record VerifyResource(LedgerResolver targets, ReportService reports) {
             int number = claims.size() - (one == null ? 0 : 1);
             claims.add(claim(note, number < names.size() ? names.get(number) : null, body));
         }
+        String keys = body.text("verifier_keys");
+        if (claims.isEmpty() && keys != null && !keys.isEmpty()) {
+            throw new IllegalArgumentException(VerifySelection.NOTHING_VERIFIED
+                    + "verifier_keys needs checkpoint or checkpoints, whose signatures these keys check");
+        }
         return claims;
     }
 

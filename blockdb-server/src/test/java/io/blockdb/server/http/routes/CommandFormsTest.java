@@ -143,6 +143,10 @@ class CommandFormsTest {
         }
         Answer noKey = server.post("/verify", "{\"table\":\"v\",\"key\":\"public.vkey\"}");
         assertEquals(400, noKey.status(), noKey::toString);
+        Answer quick = server.post("/verify", "{\"table\":\"v\",\"key\":\"k\",\"quick\":true}");
+        assertEquals(200, quick.status(), quick::toString);
+        Answer noNote = server.post("/verify", "{\"verifier_keys\":\"" + vkey + "\"}");
+        assertTrue(noNote.body().contains("nothing was verified: verifier_keys needs checkpoint"), noNote::toString);
         Answer noTable = server.post("/verify", "{\"table\":\"w\"}");
         assertTrue(noTable.body().contains("nothing was verified: there is no table 'w'"), noTable::toString);
         assertEquals(400, server.post("/verify", "{\"from\":99}").status());

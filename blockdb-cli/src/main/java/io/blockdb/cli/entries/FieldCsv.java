@@ -24,7 +24,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +39,6 @@ final class FieldCsv {
 
     private static final int OVERHEAD_BYTES_PER_EVENT = 512;
     private static final int CELL_LENGTH_MAX = 32_767;
-    private static final Pattern LOSES_DIGITS = Pattern.compile("0\\d+|-?\\d{16,}");
     private static final JsonFactory JSON = new JsonFactory();
 
     private final ChangeFormat formatter;
@@ -182,7 +180,9 @@ final class FieldCsv {
         cells.add(after.isEmpty() ? line.after : null);
         boolean allText = Rows.allText(cells.toArray());
         if (formatter.session().forSpreadsheet()) {
-            cells.replaceAll(cell -> allText || !(cell instanceof byte[]) ? protectDigits(cell) : cell);
+            longCells += cells.stream()
+                    .filter(cell -> (allText || !(cell instanceof byte[])) && isTooLongForExcel(cell))
+                    .count();
         }
         rows().add(cells.toArray());
     }
@@ -197,17 +197,9 @@ final class FieldCsv {
         }
     }
 
-    /**
-     * Prefixes a number with an apostrophe if a spreadsheet would drop its leading zeros or round it. Also counts the
-     * cells that are too long for Excel.
-     */
-    private @Nullable Object protectDigits(@Nullable Object cell) {
+    private static boolean isTooLongForExcel(@Nullable Object cell) {
         String text = cell instanceof byte[] bytes ? new String(bytes, UTF_8) : String.valueOf(cell);
-        longCells += text.length() > CELL_LENGTH_MAX ? 1 : 0;
-        if (!LOSES_DIGITS.matcher(text).matches()) {
-            return cell;
-        }
-        return cell instanceof byte[] ? ("'" + text).getBytes(UTF_8) : "'" + text;
+        return text.length() > CELL_LENGTH_MAX;
     }
 
     private static String unquoted(String json) throws IOException {

@@ -11,7 +11,8 @@ import java.util.regex.Pattern;
  * Writes lines of comma-separated values (RFC 4180) in UTF-8.
  *
  * <p>Output for spreadsheets begins with a byte-order mark, without which they assume another encoding, and uses CRLF
- * line endings. To prevent formula injection, text that looks like a formula is prefixed with an apostrophe.
+ * line endings. To prevent formula injection, text that looks like a formula is prefixed with an apostrophe. So is an
+ * integer whose digits a spreadsheet would drop or round.
  *
  * <p>Threading: not thread-safe.
  */
@@ -25,6 +26,9 @@ public final class CsvWriter {
             Pattern.compile("^(?=[\\t\\r\\n\\x00])|(?<=^|[;\\t\\r\\n])(?=[ \"]*+[=+\\-@＝＋－＠])");
 
     private static final Pattern NEGATIVE_NUMBER = Pattern.compile("-\\d++(?:[.,]\\d++)*+");
+
+    /** A spreadsheet drops leading zeros, and keeps only 15 digits. */
+    private static final Pattern LOSES_DIGITS = Pattern.compile("0\\d+|-?\\d{16,}");
 
     private final OutputStream out;
     private final boolean forSpreadsheet;
@@ -41,12 +45,19 @@ public final class CsvWriter {
                 new StringJoiner(",", forSpreadsheet && !begun ? "\ufeff" : "", forSpreadsheet ? "\r\n" : "\n");
         begun = true;
         for (String field : fields) {
-            String text = forSpreadsheet && !NEGATIVE_NUMBER.matcher(field).matches()
-                    ? FORMULA.matcher(field).replaceAll("'")
-                    : field;
+            String text = forSpreadsheet ? guarded(field) : field;
             boolean plain = text.chars().noneMatch(c -> c == ',' || c == '"' || c == '\n' || c == '\r');
             line.add(plain ? text : '"' + text.replace("\"", "\"\"") + '"');
         }
         out.write(line.toString().getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static String guarded(String field) {
+        if (LOSES_DIGITS.matcher(field).matches()) {
+            return "'" + field;
+        }
+        return NEGATIVE_NUMBER.matcher(field).matches()
+                ? field
+                : FORMULA.matcher(field).replaceAll("'");
     }
 }

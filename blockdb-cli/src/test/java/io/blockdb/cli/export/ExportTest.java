@@ -225,6 +225,23 @@ final class ExportTest {
     }
 
     @Test
+    void spreadsheetKeepsLeadingZerosAndLongNumbers() {
+        cli.run("put", "007", "-1234567890123456").done();
+        cli.run("put", "008", "{\"code\":\"0042\",\"long\":1234567890123456,\"short\":123456789012345}")
+                .done();
+        for (String command : List.of("export", "scan", "find", "diff", "log", "history 007")) {
+            String csv =
+                    cli.run((command + " --for-spreadsheet").split(" ", -1)).out();
+            assertTrue(csv.contains("'-1234567890123456,") && !csv.contains("''"), csv);
+            assertTrue(command.startsWith("history") || csv.contains("'007,"), csv);
+        }
+        assertTrue(cli.run("find", "--fields", "code,long,short", "--for-spreadsheet")
+                .out()
+                .endsWith("'008,text,'0042,'1234567890123456,123456789012345\r\n"));
+        assertFalse(cli.run("scan", "-o", "csv").done().contains("'"));
+    }
+
+    @Test
     void spreadsheetDoesNotReadValuesAsFormulas() throws IOException {
         List<String> values = List.of(
                 "=1+2",

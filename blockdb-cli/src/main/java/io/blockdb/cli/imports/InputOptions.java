@@ -94,7 +94,7 @@ final class InputOptions {
     @Option(
             names = "--date-format",
             paramLabel = "PATTERN",
-            description = "The date format, such as dd.MM.yyyy, MM/dd/yy or dd-MMM-yyyy.")
+            description = "The date format, such as dd.MM.yyyy, MM/dd/yy or 'EEE MMM dd HH:mm:ss yyyy'.")
     private @Nullable String dateFormat;
 
     @Mixin

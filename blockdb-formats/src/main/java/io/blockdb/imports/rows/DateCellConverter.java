@@ -23,9 +23,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Immutable.
  */
 final class DateCellConverter {
-    private static final String TIME = "(?:(?:T|,? +)(?<hour>\\d{1,2}):(?<minute>\\d\\d)"
-            + "(?::(?<second>\\d\\d)(?:[.,](?<fraction>\\d{1,9}))?)?"
-            + " ?(?<half>[AaPp][Mm])? ?(?<zone>Z|[A-Z]{3,5}|[-+]\\d\\d(?::?\\d\\d)?)?)?";
+    private static final String CLOCK = "(?:[T:]|,? +)(?<hour>\\d{1,2}):(?<minute>\\d\\d)"
+            + "(?::(?<second>\\d\\d)(?:[.,](?<fraction>\\d{1,9}))?)? ?(?<half>[AaPp][Mm])?";
+    private static final String ZONE = " ?(?<zone>Z|[A-Z]{3,5}|[-+]\\d\\d(?::?\\d\\d)?)?";
+    private static final String TIME = "(?:" + CLOCK + ZONE + ")?";
+    private static final String WEEKDAY = "(?i:(?:mon|tue|wed|thu|fri|sat|sun)[a-z]{0,6})";
 
     private static final Pattern YEAR_FIRST =
             Pattern.compile("(?<year>\\d{4})(?<gap>[-/.])(?<month>\\d{1,2})\\k<gap>(?<day>\\d{1,2})" + TIME);
@@ -44,8 +46,11 @@ final class DateCellConverter {
             "(?<day>\\d{1,2})(?<gap>[-/. ])(?<month>\\d{1,2}|[A-Za-z]{3,9})\\k<gap>(?<year>\\d{4}|\\d\\d)" + TIME);
 
     private static final Pattern DIGITS_ONLY = Pattern.compile("\\d{6}|\\d{8}");
-    private static final Pattern FORMAT_PART = Pattern.compile("(?i)d+|m+|y+|.");
-    private static final Pattern FORMAT_TIME = Pattern.compile("(?i)(?:'T'|T|,? +)h{1,2}:mm.*");
+    private static final Pattern FORMAT_PART = Pattern.compile("(?i)d+|m+|y+|e+|.");
+    private static final Pattern FORMAT_TIME = Pattern.compile("(?i)(?:'T'|[T:]|,? +)h{1,2}:mm.*");
+
+    /** A format whose year follows the time, as in {@code EEE MMM dd HH:mm:ss yyyy}. A zone may follow the year. */
+    private static final Pattern FORMAT_YEAR_LAST = Pattern.compile("(?i)[^y]* (?<year>yy|yyyy)(?<zone> [xz]+)?");
 
     /** The pivot for two-digit years. As in POSIX, 69 to 99 mean 1969 to 1999, and 00 to 68 mean 2000 to 2068. */
     private static final int TWO_DIGIT_YEAR_PIVOT = 69;
@@ -79,14 +84,27 @@ final class DateCellConverter {
                 case "yy", "yyyy" -> "(?<year>\\d{" + part.length() + "})";
                 default -> null;
             };
-            pattern.append(group == null ? Pattern.quote(part) : group);
-            letters.append(group != null ? part.substring(0, 1) : part.matches("[a-z%]+") ? "?" : "");
+            if (part.matches("e{3,4}")) {
+                pattern.append(WEEKDAY);
+            } else {
+                // C's ctime pads a day of one digit with a second space.
+                pattern.append(group != null ? group : part.equals(" ") ? " +" : Pattern.quote(part));
+                letters.append(group != null ? part.substring(0, 1) : part.matches("[a-z%]+") ? "?" : "");
+            }
+        }
+        Matcher yearLast = FORMAT_YEAR_LAST.matcher(Cells.plain(format));
+        if (!date.contains("y") && yearLast.matches()) {
+            String year = " +(?<year>\\d{" + yearLast.group("year").length() + "})";
+            pattern.append(CLOCK).append(yearLast.group("zone") == null ? ZONE + year : year + ZONE);
+            letters.append('y');
+        } else {
+            pattern.append(TIME);
         }
         if (!letters.toString().matches("dmy|dym|mdy|myd|ymd|ydm")) {
             throw new UsageException("--date-format " + Cells.shown(format)
                     + ": expected a day (dd), a month (MM or MMM) and a year (yyyy or yy), as in dd.MM.yyyy");
         }
-        return Pattern.compile(pattern + TIME);
+        return Pattern.compile(pattern.toString());
     }
 
     /** Returns whether a cell looks like a date, with its day, month and year in any supported order. */

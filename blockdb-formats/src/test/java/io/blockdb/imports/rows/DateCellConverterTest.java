@@ -62,6 +62,24 @@ final class DateCellConverterTest {
     }
 
     @Test
+    void formatsOfLogs() {
+        String ctime = "EEE MMM dd HH:mm:ss yyyy";
+        reads(ctime, "2026-03-01T12:34:56", "Sun Mar 01 12:34:56 2026", "Sun Mar  1 12:34:56 2026");
+        reads("EEE MMM dd HH:mm:ss zzz yyyy", "2026-03-01T12:34:56+01:00", "Sun Mar 01 12:34:56 CET 2026");
+        reads("EEE MMM d HH:mm:ss yyyy Z", "2026-03-01T12:34:56-05:00", "Sun Mar 1 12:34:56 2026 -0500");
+        reads("EEE, dd MMM yyyy HH:mm:ss z", "2026-03-01T12:34:56Z", "Sun, 01 Mar 2026 12:34:56 GMT");
+        reads("dd/MMM/yyyy:HH:mm:ss Z", "2026-03-01T12:34:56Z", "01/Mar/2026:12:34:56 +0000");
+        reads("EEEE, MMMM d, yyyy", "2026-03-04", "Wednesday, March 4, 2026");
+        refuses(
+                UsageException.class,
+                ctime,
+                "Foo Mar 01 12:34:56 2026",
+                "Sun Mar 01 12:34:56",
+                "Sun Feb 30 12:34:56 2026");
+        assertThrows(UsageException.class, () -> new DateCellConverter("MMM dd HH:mm:ss"));
+    }
+
+    @Test
     void nothingIsRoundedToADateThatExists() {
         refuses(UsageException.class, "dd.MM.yyyy", "29.02.2026", "31.04.2026", "01.13.2026", "03.04.26", "03/04/2026");
         refuses(UsageException.class, "dd.MM.yy", "03.04.2026");

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { keysOf, marks, saved, settled, tab, textOf, visit } from "./browser.js";
+import { keysOf, marks, press, saved, settled, tab, textOf, visit } from "./browser.js";
 import { single } from "./servers.js";
 
 test("stored text stays text, also in a spreadsheet", async (t) => {
@@ -38,6 +38,53 @@ test("stored text stays text, also in a spreadsheet", async (t) => {
 
   await visit(page, "table?table=hostile&field=n&test=min&value=1 or n < 0");
   assert.match(await textOf(page), /A filter needs a number/);
+});
+
+test("the times of a log are filtered, sorted and grouped, and its codes survive a spreadsheet", async (t) => {
+  const server = await single;
+  const table = "logged";
+  const values = [
+    '{"at":"2026-04-01T00:30:00+0100","ms":1775001600000,"code":"0042"}',
+    '{"at":"Sun Mar  1 12:34:56 2026","ms":1772368496000,"code":"1234567890123456"}',
+    '{"at":"2026-04-02T10:00:00Z","ms":1772323199999}',
+  ];
+  await server.admin.createTable(table, { policy: "versioned", proved: true });
+  await server.admin.batch(values.map((value, i) => ({ type: "put", table, key: `00${i}`, value })));
+  const page = await tab(t, server, server.token);
+  const applyMarch = async () => {
+    await page.locator("input[type=month]").fill("2026-03");
+    await press(page, "Apply");
+  };
+  // With a prefix, the browser evaluates the query itself.
+  for (const start of ["table?table=logged", "table?table=logged&prefix=0"]) {
+    await visit(page, start);
+    await press(page, "Add a filter");
+    await applyMarch();
+    assert.deepEqual(await keysOf(page), ["000", "001"]);
+    await page.locator(".records th").getByText("at", { exact: true }).click();
+    await settled(page);
+    assert.deepEqual(await keysOf(page), ["001", "000"]);
+
+    await visit(page, start);
+    await press(page, "Add a filter");
+    await press(page, "Another field");
+    await page.getByLabel("Name", { exact: true }).fill("ms");
+    await page.getByLabel("Data type").selectOption("Unix times in milliseconds");
+    await press(page, "Use this field");
+    await page.getByLabel("Group by").selectOption("ms (month)");
+    await settled(page);
+    const totals = await page.locator(".totals td").allInnerTexts();
+    assert.equal(totals.map((text) => text.trim()).join(" "), "2026-02 1 2026-03 1 2026-04 1");
+
+    await visit(page, `${start}&field=ms:epoch_ms&test=month&value=2026-03`);
+    assert.deepEqual(await keysOf(page), ["001"]);
+  }
+
+  await visit(page, "table?table=logged&group=code");
+  for (const button of ["Download CSV", "Download the totals"]) {
+    const csv = await readFile(await saved(page, button), "utf8");
+    assert.ok(csv.includes(`"'0042"`) && csv.includes(`"'1234567890123456"`), csv);
+  }
 });
 
 test("the browser finds, sorts and adds up as the server does", async (t) => {

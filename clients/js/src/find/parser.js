@@ -2,15 +2,18 @@
 // throws a TypeError.
 
 import { PLAIN, writtenName } from "./fields.js";
-import { isDate, MICROS_OF_DAY, parseFieldTime } from "./times.js";
+import { MICROS_OF_DAY, parseFieldTime } from "./times.js";
+import { isTimestampDate, parseTimestamp } from "./timestamps.js";
 import {
   BEHIND,
+  CONVERSIONS,
   compared,
   encodeBoolean,
   encodeNumber,
   encodePrefix,
   encodeText,
   encodeTime,
+  isTime,
   parseDecimal,
   SPACE,
 } from "./values.js";
@@ -123,7 +126,7 @@ class Tokenizer {
       }
       names.push(writtenName(name));
     } while (this.match("\\."));
-    const as = this.take(":number") ? ":number" : this.take(":time") ? ":time" : "";
+    const as = CONVERSIONS.find((suffix) => this.take(suffix)) ?? "";
     this.skipSpace();
     return fieldOf(names.join("."), as);
   }
@@ -300,12 +303,12 @@ function equalTo(field, input) {
   input.skipSpace();
   /** @type {(from: string, to?: string) => Range} */
   const range = (from, to = from + BEHIND) => ({ kind: "range", field, from, to });
-  if (field.as === ":time") {
-    const micros = parseFieldTime(word);
+  if (isTime(field.as)) {
+    const micros = field.as === ":time" ? parseFieldTime(word) : parseTimestamp(word);
     if (micros === undefined) {
       throw new TypeError(`'${word}' is not a time: write it like 2026-06-30 or 2026-06-30T23:59:59+02:00`);
     }
-    return range(encodeTime(micros), isDate(word) ? encodeTime(micros + MICROS_OF_DAY) : undefined);
+    return range(encodeTime(micros), isTimestampDate(word) ? encodeTime(micros + MICROS_OF_DAY) : undefined);
   }
   if (field.as !== ":number" && (text !== undefined || word === "true" || word === "false")) {
     return range(text === undefined ? encodeBoolean(word === "true") : encodeText(compared(text, field.as)));
@@ -368,16 +371,17 @@ export function parseColumns(role, text) {
   /** @type {(input: Tokenizer) => Column} */
   const item = (input) => {
     const field = input.field();
-    if (role === "sum" && field.as === ":time") {
+    if (role === "sum" && isTime(field.as)) {
       throw new TypeError(`'${field.name}': times have no sum`);
     }
     if (role !== "group") {
       return { role, field, name: `${role}(${field.name})` };
     }
     const period = field.as === ":number" ? undefined : [":day", ":month", ":year"].find((one) => input.take(one));
-    return period
+    // A period implies :time, and follows any other conversion.
+    return period && (field.as === "" || field.as === ":time")
       ? { role, field: fieldOf(field.path, ":time"), period, name: field.path + period }
-      : { role, field, name: field.name };
+      : { role, field, period, name: field.name + (period ?? "") };
   };
   const columns = whole(text, (input) => input.list(",", () => item(input)), "a comma");
   return [...new Map(columns.map((column) => [column.name, column])).values()];

@@ -6,8 +6,19 @@ import { checked } from "../options.js";
 import { Currencies } from "./currencies.js";
 import { Matcher, Row } from "./matcher.js";
 import { parseColumns } from "./parser.js";
-import { formatTime, parseFieldTime } from "./times.js";
-import { BEHIND, BOOLEAN, bounded, decimalIn, encodeText, formatDecimal, NUMBER, plus, TIME } from "./values.js";
+import { formatTime } from "./times.js";
+import {
+  BEHIND,
+  BOOLEAN,
+  bounded,
+  decimalIn,
+  decodeTime,
+  encodeText,
+  formatDecimal,
+  NUMBER,
+  plus,
+  TIME,
+} from "./values.js";
 
 /**
  * @import { Entry } from "../entry.js"
@@ -37,7 +48,7 @@ const byText = (one, other) => Number(one > other) - Number(one < other);
  * @param {import("./matcher.js").Value} value
  * @returns {Cell | undefined} undefined if the column cannot use the value
  */
-function cellOf({ role, period }, { encoded, text }) {
+function cellOf({ role, field, period }, { encoded, text }) {
   if (encoded[0] === NUMBER) {
     const number = bounded(/** @type {Decimal} */ (decimalIn(text)));
     const shown = number ? formatDecimal(number) : "";
@@ -48,8 +59,9 @@ function cellOf({ role, period }, { encoded, text }) {
   if (role === "sum" || encoded.length > ENCODED_LENGTH_MAX) {
     return undefined;
   }
-  if (encoded[0] === TIME && role === "group") {
-    const time = formatTime(/** @type {bigint} */ (parseFieldTime(text)));
+  // Only :time shows a minimum or maximum as it is stored. The other conversions show it in ISO 8601.
+  if (encoded[0] === TIME && (role === "group" || field.as !== ":time")) {
+    const time = formatTime(decodeTime(encoded));
     const shown = period ? time.replace(WITHIN_PERIOD[period], "") : time;
     return { encoded: period ? encodeText(shown) : encoded, shown };
   }

@@ -9,7 +9,7 @@ const TIME =
 const OFFSET_SECONDS_MAX = 18 * 3600;
 
 /** Maps unambiguous time zone abbreviations to their UTC offsets. */
-const OFFSETS = new Map(
+export const OFFSETS = new Map(
   Object.entries({
     Z: "UTC GMT WET",
     "+01:00": "CET MET MEZ WEST WAT",

@@ -2,12 +2,27 @@
 // times. The first character gives the type, and no encoding is a prefix of another.
 
 import { parseFieldTime } from "./times.js";
+import { EPOCH_UNITS, parseEpoch, parseTimestamp } from "./timestamps.js";
 
 /**
  * @import { JsonNode } from "./fields.js"
  * @typedef {{units: bigint, scale: number}} Decimal the exact number `units` / 10^`scale`
- * @typedef {"" | ":number" | ":time" | ":nocase"} Conversion
+ * @typedef {"" | ":nocase" | typeof CONVERSIONS[number]} Conversion
  */
+
+/** The suffixes that any field can have. `:timestamp` precedes `:time`, which is a prefix of it. */
+export const CONVERSIONS = /** @type {const} */ ([
+  ":number",
+  ":timestamp",
+  ":time",
+  ":epoch_s",
+  ":epoch_ms",
+  ":epoch_us",
+  ":epoch_ns",
+]);
+
+/** @param {Conversion} as */
+export const isTime = (as) => as === ":time" || as === ":timestamp" || EPOCH_UNITS.has(as);
 
 export const BOOLEAN = "a";
 export const NUMBER = "b";
@@ -109,6 +124,9 @@ export const encodeBoolean = (truth) => BOOLEAN + Number(truth);
 /** @param {bigint} micros */
 export const encodeTime = (micros) => TIME + (micros + 2n ** 63n).toString(16).padStart(17, "0");
 
+/** @param {string} encoded a result of `encodeTime` */
+export const decodeTime = (encoded) => BigInt(`0x${encoded.slice(TIME.length)}`) - 2n ** 63n;
+
 /**
  * Encodes a number as its sign, its biased exponent and its significant digits, so that string order is numeric order.
  *
@@ -141,6 +159,19 @@ export const encodeText = (text) => `${encodePrefix(text)}\0\x01`;
 export const compared = (text, as) => (as === ":nocase" ? text.toLowerCase().toUpperCase() : text);
 
 /**
+ * Converts a JSON node to microseconds since the Unix epoch, or returns undefined if a time conversion cannot read it.
+ *
+ * @type {(node: Pick<JsonNode, "type" | "text">, as: Conversion) => bigint | undefined}
+ */
+function microsOf({ type, text }, as) {
+  const unit = EPOCH_UNITS.get(as);
+  if (unit !== undefined) {
+    return type === "text" || type === "number" ? parseEpoch(text, unit) : undefined;
+  }
+  return type !== "text" ? undefined : as === ":time" ? parseFieldTime(text) : parseTimestamp(text);
+}
+
+/**
  * Encodes a JSON node under a field's conversion, such as `:number`. Returns undefined if the node cannot be converted.
  *
  * @param {Pick<JsonNode, "type" | "text">} node
@@ -151,8 +182,8 @@ export function encodeNode({ type, text }, as) {
   if (as === ":nocase") {
     return type === "text" ? encodeText(compared(text, as)) : undefined;
   }
-  if (as === ":time") {
-    const micros = type === "text" ? parseFieldTime(text) : undefined;
+  if (isTime(as)) {
+    const micros = microsOf({ type, text }, as);
     return micros === undefined ? undefined : encodeTime(micros);
   }
   if (type === "number" || (type === "text" && as === ":number")) {

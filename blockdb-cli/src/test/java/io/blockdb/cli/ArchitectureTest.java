@@ -70,6 +70,8 @@ class ArchitectureTest extends ModuleRules {
                 "com.google.errorprone.annotations..",
                 "org.slf4j..",
                 "io.blockdb.ledger.DiskFullException",
+                "io.blockdb.db.find.TimeConversions",
+                "io.blockdb.db.find.TimeConversions$Suggestion",
                 "io.blockdb.db.format.DataDirectory",
                 "io.blockdb.io.DirectoryMode",
                 "io.blockdb.io.FileOwner",

@@ -2,8 +2,8 @@ package io.blockdb.base;
 
 /**
  * Maps unambiguous time zone abbreviations to UTC offsets. CST, CDT, PST, IST and BST are omitted, because each has
- * several meanings. The list is fixed rather than taken from the JDK, because secondary indexes and the JavaScript
- * client depend on it.
+ * several meanings. The list is fixed rather than taken from the JDK, and must never change, because indexes,
+ * constraints and the JavaScript client depend on it.
  *
  * @hidden
  */

@@ -1,8 +1,11 @@
 package io.blockdb.cli.entries;
 
+import io.blockdb.base.TimeText;
 import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.db.Hits.Gap;
 import io.blockdb.db.Query;
+import io.blockdb.db.find.TimeConversions;
+import io.blockdb.db.find.TimeConversions.Suggestion;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.SearchResultPage;
 import io.blockdb.service.StoreSnapshot;
@@ -12,7 +15,9 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.LongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +64,16 @@ final class GapWarnings {
         }
     }
 
+    /** Returns the period by which the query groups a time field, such as {@code :month}, or an empty string. */
+    private String periodOf(Gap gap) {
+        List<String> groups = List.of(query.groupBy().split(", ", -1));
+        String field = gap.field().replaceFirst(":time$", "");
+        return Stream.of(":day", ":month", ":year")
+                .filter(period -> groups.contains(field + period))
+                .findFirst()
+                .orElse("");
+    }
+
     private static boolean isWorse(Gap a, Gap b) {
         return a.unreadable() != b.unreadable() ? a.unreadable() > b.unreadable() : a.missing() > b.missing();
     }
@@ -95,7 +110,8 @@ final class GapWarnings {
                     messages,
                     gap,
                     !nowhere ? null : coversWholeTable ? "entry" : "entry that was read",
-                    count -> (coversWholeTable ? "" : "at least ") + CountFormat.format(count, "entry"));
+                    count -> (coversWholeTable ? "" : "at least ") + CountFormat.format(count, "entry"),
+                    periodOf(gap));
         }
     }
 
@@ -106,6 +122,15 @@ final class GapWarnings {
      * @param formatCount formats a number of those items, such as "3 entries"
      */
     static void warn(ErrorOutput messages, Gap gap, @Nullable String absentFrom, LongFunction<String> formatCount) {
+        warn(messages, gap, absentFrom, formatCount, "");
+    }
+
+    private static void warn(
+            ErrorOutput messages,
+            Gap gap,
+            @Nullable String absentFrom,
+            LongFunction<String> formatCount,
+            String period) {
         if (gap.field().equals("*")) {
             messages.warning("* found no field to search in " + formatCount.apply(gap.missing()) + ", such as '"
                     + gap.key() + "': it may be erased, withheld or not a JSON object");
@@ -118,9 +143,9 @@ final class GapWarnings {
         }
         String example = ", such as '" + gap.key() + "'";
         if (gap.unreadable() > 0) {
-            messages.warning(
-                    gap.field() + " has an incompatible type or format in " + formatCount.apply(gap.unreadable())
-                            + "; for example, key '" + gap.key() + "' has the value " + gap.value() + hint(gap));
+            messages.warning(gap.field() + " has an incompatible type or format in "
+                    + formatCount.apply(gap.unreadable()) + "; for example, key '" + gap.key() + "' has the value "
+                    + gap.value() + hint(gap, period));
         }
         if (gap.missing() > 0) {
             messages.warning(gap.field() + " is missing in " + formatCount.apply(gap.missing())
@@ -128,13 +153,24 @@ final class GapWarnings {
         }
     }
 
-    private static String hint(Gap gap) {
+    /** @param period the result of {@link #periodOf}, which the advice must keep */
+    private static String hint(Gap gap, String period) {
         String value = String.valueOf(gap.value());
+        Optional<String> timeField = TimeConversions.pathOf(gap.field());
+        Optional<Suggestion> suggestion =
+                timeField.flatMap(unused -> TimeConversions.suggest(value.replaceAll("^\"|\"$", "")));
+        if (suggestion.isPresent()) {
+            return "; use " + timeField.orElseThrow() + suggestion.get().suffix() + period + ", which reads it as "
+                    + TimeText.of(suggestion.get().micros());
+        }
         if (!value.matches("\".*[0-9].*\"")) {
             return "";
         }
-        if (gap.field().endsWith(":number") || gap.field().endsWith(":time")) {
-            return "; 'import --type' converts such strings";
+        if (timeField.isPresent()) {
+            return "; store times like 2026-06-30T23:59:59Z (for CSV, 'import --type COLUMN=date' converts them)";
+        }
+        if (gap.field().endsWith(":number")) {
+            return "; store numbers like 12400.50 (for CSV, 'import --type COLUMN=number' converts them)";
         }
         return value.matches("\"[-+0-9.,' ]+\"") ? "; " + gap.field() + ":number parses strings as numbers" : "";
     }

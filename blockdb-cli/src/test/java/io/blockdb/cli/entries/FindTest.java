@@ -9,6 +9,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code find} on a directory. */
 final class FindTest {
@@ -102,7 +104,7 @@ final class FindTest {
     void warnsOfWhatItCannotReadAlsoWithAnIndex() {
         importBank();
         String odd =
-                "Warning: amount:number has an incompatible type or format in 1 entry; for example, key '2' has the value \"12,400.00\"; 'import --type' converts such strings\n";
+                "Warning: amount:number has an incompatible type or format in 1 entry; for example, key '2' has the value \"12,400.00\"; store numbers like 12400.50 (for CSV, 'import --type COLUMN=number' converts them)\n";
         assertEquals(odd, warnings("amount:number > 0"));
         assertEquals(
                 "Warning: amount has an incompatible type or format in 4 entries; for example, key '1' has the value \"900.10\"; amount:number parses strings as numbers\n",
@@ -111,6 +113,51 @@ final class FindTest {
         cli.run("index", "create", "bank", "by_amount", "--field", "amount:number")
                 .done();
         assertEquals(odd, warnings("amount:number > 100"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            "2026-03-01T12:34:56+0000" | at:time:desc | at:timestamp
+            "Sun Mar  1 12:34:56 2026" | at:epoch_s   | at:timestamp
+            1772368496                 | at:timestamp | at:epoch_s
+            1772368496000              | at:epoch_s   | at:epoch_ms
+            "1772368496000000"         | at:time      | at:epoch_us
+            1772368496000000000        | at:time      | at:epoch_ns
+            """)
+    void advisesAConversionThatReadsTheTime(String value, String tried, String advised) {
+        cli.input("{\"id\":\"1\",\"at\":" + value + "}\n")
+                .run("import", "-", "--key", "id", "-t", "log")
+                .done();
+        String warning = cli.run("find", "log", "--order", tried).err();
+        assertTrue(warning.endsWith("; use " + advised + ", which reads it as 2026-03-01T12:34:56Z\n"), warning);
+        assertEquals(
+                "1\n",
+                cli.run("find", "log", "--where", advised + " = 2026-03-01T12:34:56Z", "--count")
+                        .done());
+
+        warning = cli.run("find", "log", "--group-by", "at:month").err();
+        assertTrue(warning.contains("; use " + advised + ":month, "), warning);
+        assertEquals(
+                advised + ":month,count\n2026-03,1\n",
+                cli.run("find", "log", "--group-by", advised + ":month", "-o", "csv")
+                        .done());
+    }
+
+    @Test
+    void advisesAnImportOfCsvForAnAmbiguousDate() {
+        String csv = "id,day\n1,25/03/2026\n";
+        cli.input(csv)
+                .run("import", "-", "--format", "csv", "--key", "id", "-t", "bank")
+                .done();
+        String warning = warnings("day:timestamp = 2026-03-25");
+        assertTrue(warning.endsWith("(for CSV, 'import --type COLUMN=date' converts them)\n"), warning);
+        cli.input(csv)
+                .run("import", "-", "--format", "csv", "--key", "id", "-t", "typed", "--type", "day=date")
+                .done();
+        assertEquals(
+                "1\n",
+                cli.run("find", "typed", "--where", "day:time = 2026-03-25", "--count")
+                        .done());
     }
 
     @Test

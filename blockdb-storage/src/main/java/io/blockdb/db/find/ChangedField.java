@@ -41,8 +41,8 @@ public final class ChangedField {
         Field field = in.field();
         in.expectEnd("the end of one field, such as amount or lines.price");
         if (field.as() != Field.Conversion.VALUE) {
-            throw new IllegalArgumentException(
-                    "a changed field is compared as it is written: leave out :number and :time");
+            throw new IllegalArgumentException("a changed field is compared as it is written: leave out "
+                    + field.as().suffix());
         }
         return new ChangedField(field);
     }

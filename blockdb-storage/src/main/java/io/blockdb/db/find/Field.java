@@ -28,6 +28,13 @@ record Field(List<String> path, Conversion as) {
         NUMBER(":number"),
         /** Accepts strings that are dates or timestamps, such as 2026-06-30 or 2026-06-30T23:59:59Z. */
         TIME(":time"),
+        /** Accepts what {@link #TIME} accepts, and the other strings that {@link TimestampParser} describes. */
+        TIMESTAMP(":timestamp"),
+        /** Accepts Unix times in seconds, as numbers or strings. The next three accept smaller units. */
+        EPOCH_SECONDS(":epoch_s"),
+        EPOCH_MILLIS(":epoch_ms"),
+        EPOCH_MICROS(":epoch_us"),
+        EPOCH_NANOS(":epoch_ns"),
         /** Accepts strings, and compares them after {@link Field#foldCase}. Only conditions can use this. */
         NO_CASE(":nocase"),
         /**
@@ -41,6 +48,56 @@ record Field(List<String> path, Conversion as) {
 
         Conversion(String suffix) {
             this.suffix = suffix;
+        }
+
+        /**
+         * Returns the conversion with the longest suffix that begins at an index of a string, ignoring case, or
+         * {@link #VALUE} if there is none. It is never {@link #NO_CASE}, which only conditions accept.
+         */
+        static Conversion at(String text, int index) {
+            Conversion longest = VALUE;
+            for (Conversion each : values()) {
+                if (each != NO_CASE
+                        && each.suffix.length() > longest.suffix.length()
+                        && text.regionMatches(true, index, each.suffix, 0, each.suffix.length())) {
+                    longest = each;
+                }
+            }
+            return longest;
+        }
+
+        String suffix() {
+            return suffix;
+        }
+
+        boolean isEpoch() {
+            return this == EPOCH_SECONDS || this == EPOCH_MILLIS || this == EPOCH_MICROS || this == EPOCH_NANOS;
+        }
+
+        /** Returns whether this is a time conversion other than {@link #TIME}. */
+        boolean isExtendedTime() {
+            return this == TIMESTAMP || isEpoch();
+        }
+
+        boolean isTime() {
+            return this == TIME || isExtendedTime();
+        }
+
+        /**
+         * Converts the text of a stored value to microseconds since the Unix epoch.
+         *
+         * @throws IllegalArgumentException if this conversion does not read the text as a time
+         */
+        long micros(String text) {
+            return switch (this) {
+                case TIME -> FieldTimeParser.micros(text);
+                case TIMESTAMP -> TimestampParser.micros(text);
+                case EPOCH_SECONDS -> TimestampParser.epochMicros(text, 6);
+                case EPOCH_MILLIS -> TimestampParser.epochMicros(text, 3);
+                case EPOCH_MICROS -> TimestampParser.epochMicros(text, 0);
+                case EPOCH_NANOS -> TimestampParser.epochMicros(text, -3);
+                case VALUE, NUMBER, NO_CASE, PRESENCE -> throw new IllegalArgumentException(this + " reads no times");
+            };
         }
     }
 

@@ -56,7 +56,7 @@ record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements Whe
      * that.
      */
     static String text(Field field, QueryTokenizer in) {
-        if (field.as() == Field.Conversion.NUMBER || field.as() == Field.Conversion.TIME || !in.isQuoted()) {
+        if (field.as() == Field.Conversion.NUMBER || field.as().isTime() || !in.isQuoted()) {
             throw in.expected("a text in quotes, and a field without a type,");
         }
         String text = in.quoted();
@@ -74,24 +74,26 @@ record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements Whe
         try {
             byte[] value = switch (field.as()) {
                 case TIME -> OrderedEncoding.time(FieldTimeParser.micros(word));
+                case TIMESTAMP, EPOCH_SECONDS, EPOCH_MILLIS, EPOCH_MICROS, EPOCH_NANOS ->
+                    OrderedEncoding.time(TimestampParser.micros(word));
                 case NUMBER -> number(word);
                 case VALUE, NO_CASE, PRESENCE ->
                     isText ? OrderedEncoding.text(field.compared(word)) : unquotedLiteral(word);
             };
             in.skipSpace();
-            boolean isDay = field.as() == Field.Conversion.TIME && FieldTimeParser.isDate(word);
+            boolean isDay = field.as().isTime() && TimestampParser.isDate(word);
             return new FieldRange(
                     field,
                     value,
                     isDay
-                            ? OrderedEncoding.time(FieldTimeParser.micros(word) + FieldTimeParser.MICROS_OF_DAY)
+                            ? OrderedEncoding.time(OrderedEncoding.micros(value) + FieldTimeParser.MICROS_OF_DAY)
                             : OrderedEncoding.prefixSuccessor(value));
         } catch (NumberFormatException e) {
             in.back(isText ? "" : word);
             throw in.expected(
                     field.as() == Field.Conversion.NUMBER ? "a number" : "a number, true, false or a text in quotes");
         } catch (IllegalArgumentException e) {
-            throw field.as() != Field.Conversion.TIME
+            throw !field.as().isTime()
                     ? e
                     : new IllegalArgumentException(
                             "'" + word + "' is not a time: write it like 2026-06-30 or 2026-06-30T23:59:59+02:00", e);

@@ -134,7 +134,7 @@ final class FieldReader {
      * Creates a reader for the given fields.
      *
      * @param work receives the number of tokens read in long values. It may throw to abort the read
-     * @param plainTimes whether dates, and times without a zone, are accepted as times
+     * @param plainTimes whether {@code :time} accepts dates, and times without a zone
      */
     FieldReader(List<Field> fields, Sink sink, IntConsumer work, boolean plainTimes) {
         this.plainTimes = plainTimes;
@@ -329,7 +329,9 @@ final class FieldReader {
         try {
             return switch (token) {
                 case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT ->
-                    as == Field.Conversion.TIME || as == Field.Conversion.NO_CASE ? null : number(json);
+                    as.isEpoch()
+                            ? text(json.getText(), as)
+                            : as.isTime() || as == Field.Conversion.NO_CASE ? null : number(json);
                 case VALUE_STRING -> text(json.getText(), as);
                 case VALUE_TRUE, VALUE_FALSE ->
                     as == Field.Conversion.VALUE ? OrderedEncoding.bool(token == JsonToken.VALUE_TRUE) : null;
@@ -367,6 +369,8 @@ final class FieldReader {
             case NO_CASE -> OrderedEncoding.text(Field.foldCase(text));
             case NUMBER -> decimal(text.strip());
             case TIME -> OrderedEncoding.time(plainTimes ? FieldTimeParser.micros(text) : TimeText.parse(text));
+            case TIMESTAMP, EPOCH_SECONDS, EPOCH_MILLIS, EPOCH_MICROS, EPOCH_NANOS ->
+                OrderedEncoding.time(as.micros(text));
         };
     }
 }

@@ -164,8 +164,10 @@ public final class GroupAggregator {
         if (column.role() == Role.SUM) {
             return null;
         }
-        if (encoded[0] == OrderedEncoding.TIME && isGrouping) {
-            String time = TimeText.of(FieldTimeParser.micros(text));
+        // Only :time shows a minimum or maximum as it is stored. The other conversions show it in ISO 8601.
+        if (encoded[0] == OrderedEncoding.TIME
+                && (isGrouping || column.field().as().isExtendedTime())) {
+            String time = TimeText.of(OrderedEncoding.micros(encoded));
             QueryOutputs.Period period = column.period();
             // Measure from the T, because the year may have a sign and more than four digits.
             return period == null
@@ -192,7 +194,7 @@ public final class GroupAggregator {
         if (value instanceof Boolean truth) {
             return OrderedEncoding.bool(truth);
         }
-        return column.field().as() == Field.Conversion.TIME && column.period() == null
+        return column.field().as().isTime() && column.period() == null
                 ? OrderedEncoding.time(FieldTimeParser.micros((String) value))
                 : OrderedEncoding.text((String) value);
     }

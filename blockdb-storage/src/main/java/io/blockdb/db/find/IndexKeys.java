@@ -86,7 +86,7 @@ public final class IndexKeys {
         this.reader = new FieldReader(fields.stream().map(SortField::field).toList(), this::take, work, true);
     }
 
-    /** Returns whether any of the indexed fields is interpreted as a time. */
+    /** Returns whether any of the indexed fields has the conversion {@code :time}. */
     public static boolean hasTimes(List<SortField> fields) {
         return fields.stream().anyMatch(each -> each.field().as() == Field.Conversion.TIME);
     }

@@ -47,6 +47,15 @@ final class OrderedEncoding {
         return new ByteWriter(9).u8(TIME).i64(micros ^ Long.MIN_VALUE).toBytes();
     }
 
+    /** Decodes the result of {@link #time}. */
+    static long micros(byte[] time) {
+        long biased = 0;
+        for (int i = 1; i < time.length; i++) {
+            biased = (biased << 8) | (time[i] & 0xff);
+        }
+        return biased ^ Long.MIN_VALUE;
+    }
+
     static byte[] number(long value) {
         if (value == 0 || value == Long.MIN_VALUE) {
             return number(BigDecimal.valueOf(value));

@@ -49,9 +49,12 @@ public record QueryOutputs(List<Column> columns) {
 
     record Column(Role role, Field field, @Nullable Period period) {
         String written() {
-            return period == null
-                    ? field.toString()
-                    : new Field(field.path(), Field.Conversion.VALUE) + period.suffix();
+            if (period == null) {
+                return field.toString();
+            }
+            // A period implies :time, and follows any other conversion.
+            return (field.as().isExtendedTime() ? field : new Field(field.path(), Field.Conversion.VALUE))
+                    + period.suffix();
         }
 
         /** Returns the column's name in results, such as {@code date:month} or {@code sum(total)}. */
@@ -93,7 +96,7 @@ public record QueryOutputs(List<Column> columns) {
 
     private static Column column(Role role, QueryTokenizer in) {
         Field field = in.field();
-        if (role == Role.SUM && field.as() == Field.Conversion.TIME) {
+        if (role == Role.SUM && field.as().isTime()) {
             throw new IllegalArgumentException("'" + field + "': times have no sum");
         }
         if (role == Role.SHOW && field.as() != Field.Conversion.VALUE) {
@@ -102,7 +105,8 @@ public record QueryOutputs(List<Column> columns) {
         }
         for (Period period : Period.values()) {
             if (role == Role.GROUP && field.as() != Field.Conversion.NUMBER && in.take(period.suffix())) {
-                return new Column(role, new Field(field.path(), Field.Conversion.TIME), period);
+                Field time = field.as().isTime() ? field : new Field(field.path(), Field.Conversion.TIME);
+                return new Column(role, time, period);
             }
         }
         return new Column(role, field, null);

@@ -88,9 +88,8 @@ final class QueryTokenizer {
         do {
             path.add(name());
         } while (next('.'));
-        Field.Conversion as = take(":number")
-                ? Field.Conversion.NUMBER
-                : take(":time") ? Field.Conversion.TIME : Field.Conversion.VALUE;
+        Field.Conversion as = Field.Conversion.at(text, at);
+        at += as.suffix().length();
         skipSpace();
         return new Field(path, as);
     }

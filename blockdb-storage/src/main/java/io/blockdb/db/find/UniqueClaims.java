@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>This is version 1 of the format, as in BlockDB 0.1. Which values are equal is part of the ledger's validation
- * rules, and must never change. So although queries also accept dates and times without a zone, a time field yields a
- * claim only if it has a zone.
+ * rules, and must never change. So although queries also accept dates and times without a zone, a field with
+ * {@code :time} yields a claim only if it has a zone.
  *
  * <p>Threading: not thread-safe.
  */

@@ -148,7 +148,7 @@ public final class FieldIndex implements AutoCloseable {
      * @param primary the primary index, whose page cache and memtable budget this index shares
      * @param besideWriter whether another process writes to the database. The stored index may then cover more blocks
      *     than {@code ledger} shows
-     * @param hasTimes whether an indexed field is interpreted as a time
+     * @param hasTimes whether an indexed field has the conversion {@code :time}
      */
     public static FieldIndex open(
             Path root, Options options, LsmIndex primary, Ledger ledger, boolean besideWriter, boolean hasTimes)

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FeatureVersionTable extends SystemTable {
     /** The highest feature version that this release supports. */
-    public static final int LEVEL = 11;
+    public static final int LEVEL = 12;
 
     /**
      * The feature version of a new ledger. A ledger's version is raised only when a feature first needs it, so that
@@ -46,14 +46,16 @@ public final class FeatureVersionTable extends SystemTable {
         int level = FIRST;
         for (Operation definition : definitions) {
             if (definition instanceof Operation.CreateIndex index) {
-                level = Math.max(level, IndexesTable.levelOf(index.unique()));
+                level = Math.max(level, IndexesTable.levelOf(index.fields(), index.unique()));
             } else if (definition instanceof Operation.SetRetention || definition instanceof Operation.PlaceHold) {
                 level = Math.max(level, RetentionTable.LEVEL);
             } else if (definition instanceof Operation.DeclareShards) {
                 level = Math.max(level, ShardsTable.LEVEL);
             } else if (definition instanceof Operation.SetProved) {
                 level = Math.max(level, StateTable.LEVEL);
-            } else if (definition instanceof Operation.SetRule || definition instanceof Operation.SetImplicitTables) {
+            } else if (definition instanceof Operation.SetRule set) {
+                level = Math.max(level, RulesTable.levelOf(set.condition()));
+            } else if (definition instanceof Operation.SetImplicitTables) {
                 level = Math.max(level, RulesTable.LEVEL);
             } else if (definition instanceof Operation.SetIdentity) {
                 level = Math.max(level, CredentialsTable.IDENTITY_LEVEL);

@@ -7,6 +7,7 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.find.SortField;
+import io.blockdb.db.find.TimeConversions;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
@@ -35,8 +36,11 @@ public final class IndexesTable extends SystemTable {
      */
     public record Entry(TableName table, String name, String fields, boolean unique, boolean active) {}
 
-    /** Returns the lowest feature version that supports a unique or a non-unique index. */
-    public static int levelOf(boolean unique) {
+    /** Returns the lowest feature version that supports an index on the given fields. */
+    static int levelOf(String fields, boolean unique) {
+        if (TimeConversions.needsLevel(fields)) {
+            return TimeConversions.LEVEL;
+        }
         return unique ? UNIQUE_LEVEL : LEVEL;
     }
 
@@ -118,10 +122,11 @@ public final class IndexesTable extends SystemTable {
             return adds(op);
         }
         Operation.CreateIndex create = (Operation.CreateIndex) op.operation();
-        if (op.rules().batchLevel() < levelOf(create.unique())) {
+        int needed = levelOf(create.fields(), create.unique());
+        if (op.rules().batchLevel() < needed) {
             throw op.refuse(
                     Reason.LEVEL_CONFLICT,
-                    "the index needs level " + levelOf(create.unique()) + " of the rules, which is "
+                    "the index needs level " + needed + " of the rules, which is "
                             + op.rules().batchLevel());
         }
         if (current != null && current.active()) {
@@ -181,7 +186,7 @@ public final class IndexesTable extends SystemTable {
             return "unique index '" + entry.name() + "' is declared for table '" + entry.table()
                     + "', which has entries";
         }
-        int needed = levelOf(entry != null && entry.unique());
+        int needed = entry == null ? LEVEL : levelOf(entry.fields(), entry.unique());
         return history.level < needed && history.isWhole
                 ? "an index needs level " + needed + " of the rules, found " + history.level
                 : null;

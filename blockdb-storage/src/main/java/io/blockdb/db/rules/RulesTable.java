@@ -10,6 +10,7 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.TableRules;
+import io.blockdb.db.find.TimeConversions;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
@@ -37,6 +38,11 @@ public final class RulesTable extends SystemTable {
     @Override
     TableName name() {
         return SystemTables.RULES;
+    }
+
+    /** Returns the lowest feature version that supports a constraint. */
+    static int levelOf(String condition) {
+        return TimeConversions.needsLevel(condition) ? TimeConversions.LEVEL : LEVEL;
     }
 
     public static byte[] key(TableName table) {
@@ -153,8 +159,9 @@ public final class RulesTable extends SystemTable {
     @Override
     Finding decide(SystemOperation op) throws IOException {
         int level = op.rules().batchLevel();
-        if (level < LEVEL) {
-            throw op.refuse(Reason.LEVEL_CONFLICT, levelProblem(level));
+        int needed = op.operation() instanceof Operation.SetRule set ? levelOf(set.condition()) : LEVEL;
+        if (level < needed) {
+            throw op.refuse(Reason.LEVEL_CONFLICT, levelProblem(needed, level));
         }
         if (op.operation() instanceof Operation.SetRule set) {
             op.requireTable(set.table());
@@ -164,18 +171,19 @@ public final class RulesTable extends SystemTable {
         return current != null && op.isValue(current, value) ? op.exists() : op.adds(value);
     }
 
-    private static String levelProblem(int level) {
-        return "_rules needs level " + LEVEL + " of the rules, found " + level;
+    private static String levelProblem(int needed, int level) {
+        return "_rules needs level " + needed + " of the rules, found " + level;
     }
 
     @Override
     public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, SystemTableHistory history)
             throws IOException {
+        int needed = LEVEL;
         if (Arrays.equals(leaf.key(), IMPLICIT)) {
             boolean unused = allowsImplicit(value);
         } else {
-            String unused = condition(value);
+            needed = levelOf(condition(value));
         }
-        return history.level < LEVEL && history.isWhole ? levelProblem(history.level) : null;
+        return history.level < needed && history.isWhole ? levelProblem(needed, history.level) : null;
     }
 }

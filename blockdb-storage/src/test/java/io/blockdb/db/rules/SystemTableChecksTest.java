@@ -102,6 +102,8 @@ class SystemTableChecksTest {
         needsLevel(7, "_state", "t", json("{'state':'on'}"));
         needsLevel(8, "_credentials", ADA + "/identity", NONE);
         needsLevel(9, "_rules", "t", json("{'require':''}"));
+        needsLevel(12, "_indexes", "t/i", json("{'fields':'a, b:epoch_s','state':'active'}"));
+        needsLevel(12, "_rules", "t", json("{'require':'a:timestamp > 2026-03-01'}"));
     }
 
     @Test

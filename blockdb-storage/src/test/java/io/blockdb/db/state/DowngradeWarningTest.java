@@ -19,6 +19,8 @@ class DowngradeWarningTest {
         "0.2.0, 8, 9, 0.2",
         "0.1.0, 1, 11, 0.4",
         "0.5.0, 1, 11,",
+        "0.5.0, 11, 12, 0.6",
+        "0.6.0, 1, 12, 0.6",
         "0.40.0, 1, 11,"
     })
     void namesTheNewestReleaseThatLosesTheLedger(String creator, int before, int after, String release) {

@@ -2,6 +2,7 @@
 
 import { nodesOf } from "./client/find/fields.js";
 import { parseFieldTime } from "./client/find/times.js";
+import { parseTimestamp } from "./client/find/timestamps.js";
 import { textOrHex } from "./text.js";
 
 /**
@@ -13,7 +14,8 @@ import { textOrHex } from "./text.js";
  * @property {"text" | "number" | "boolean" | "empty" | "raw"} type
  * @property {string} text
  * @typedef {"text" | "number" | "date" | "boolean"} Kind the data type of a column
- * @typedef {{field: string, kind: Kind}} Column
+ * @typedef {{field: string, kind: Kind, conversion?: string}} Column `conversion` is the suffix that reads a column of
+ *     dates if `:time` does not, such as `:epoch_ms`
  */
 
 /**
@@ -73,7 +75,7 @@ function kindOf({ type, text }) {
   if (type === "number" || (type === "text" && AMOUNT.test(text))) {
     return "number";
   }
-  return type === "boolean" ? type : type === "text" && parseFieldTime(text) !== undefined ? "date" : "text";
+  return type === "boolean" ? type : type === "text" && parseTimestamp(text) !== undefined ? "date" : "text";
 }
 
 /**
@@ -85,15 +87,21 @@ function kindOf({ type, text }) {
 export function columnsOf(records) {
   /** @type {Map<string, Map<Kind, number>>} */
   const found = new Map();
+  /** The fields with a date that only `:timestamp` reads. The others keep `:time`, so that its indexes are used. */
+  const extended = new Set();
   for (const leaf of records.flatMap(({ value }) => leavesOf(value))) {
     const kinds = found.get(leaf.field) ?? new Map([["text", 0]]);
     if (leaf.type !== "empty") {
-      kinds.set(kindOf(leaf), (kinds.get(kindOf(leaf)) ?? 0) + 1);
+      const kind = kindOf(leaf);
+      kinds.set(kind, (kinds.get(kind) ?? 0) + 1);
+      if (kind === "date" && parseFieldTime(leaf.text) === undefined) {
+        extended.add(leaf.field);
+      }
     }
     found.set(leaf.field, kinds);
   }
-  return [...found].map(([field, kinds]) => ({
-    field,
-    kind: [...kinds].sort((one, other) => other[1] - one[1])[0][0],
-  }));
+  return [...found].map(([field, kinds]) => {
+    const [[kind]] = [...kinds].sort((one, other) => other[1] - one[1]);
+    return kind === "date" && extended.has(field) ? { field, kind, conversion: ":timestamp" } : { field, kind };
+  });
 }

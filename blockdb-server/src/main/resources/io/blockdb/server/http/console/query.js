@@ -6,13 +6,14 @@ import { quote } from "./client/index.js";
 /**
  * @typedef {import("./fields.js").Kind} Kind
  * @typedef {"=" | "!=" | "<" | "<=" | ">" | ">=" | "contains" | "starts with" | "is empty" | "is not empty"} Sign
- * @typedef {{field: string, test: string, value: string}} Filter `test` is a name in TESTS
+ * @typedef {{field: string, test: string, value: string}} Filter `test` is a name in TESTS. The field of a
+ *     date test may have a conversion, such as `:timestamp`
  * @typedef {object} Query
  * @property {string} prefix
  * @property {string} text a string that at least one field must contain
  * @property {string} at a date in UTC, or a time; empty for the present
  * @property {Filter[]} filters
- * @property {string} sort the field to sort by, optionally with :number or :time; empty to sort by key
+ * @property {string} sort the field to sort by, optionally with a conversion such as :number; empty to sort by key
  * @property {boolean} descending
  * @property {string} sum the field to sum; empty for none
  * @property {string} group the field to group by, optionally with :day, :month or :year; empty for none
@@ -66,15 +67,17 @@ const SUFFIXES = { text: "", number: ":number", date: ":time", boolean: "" };
  * Returns a column's field name with the type suffix that queries need, such as `amount:number`.
  * @param {import("./fields.js").Column} column
  */
-export const typed = ({ field, kind }) => field + SUFFIXES[kind];
+export const typed = ({ field, kind, conversion }) => field + (conversion ?? SUFFIXES[kind]);
 
 /**
- * Splits a name such as `date:month` into the field and its suffix, which is empty if there is none.
+ * Splits a name such as `date:month` or `at:epoch_ms:day` into the field, the `conversion` of a `Column`, and the
+ * remaining suffix, which is empty if there is none.
  * @param {string} name
  */
 export function split(name) {
-  const [, field, suffix = ""] = /^(.*?)(?::(number|nocase|time|day|month|year))?$/s.exec(name) ?? [];
-  return { field, suffix };
+  const [, field, conversion, suffix = ""] =
+    /^(.*?)(:timestamp|:epoch_[mun]?s)?(?::(number|nocase|time|day|month|year))?$/s.exec(name) ?? [];
+  return { field, conversion, suffix };
 }
 
 /**
@@ -119,9 +122,10 @@ export function paramsOf(table, { filters, columns, ...others }) {
  * @param {Filter} filter
  * @param {boolean} [nocase]
  */
-export function conditionOf({ field, test, value }, nocase) {
+export function conditionOf({ field: written, test, value }, nocase) {
   const known = TESTS.get(test);
-  if (!known || !FIELD.test(field)) {
+  const { field, conversion, suffix } = split(written);
+  if (!known || !FIELD.test(field) || suffix || (conversion && known.kind !== "date")) {
     throw new Error("a filter in the URL is malformed: remove it");
   }
   const { kind, sign, input } = known;
@@ -131,7 +135,7 @@ export function conditionOf({ field, test, value }, nocase) {
   if (FORMS[input]?.[0].test(value) === false) {
     throw new Error(`a filter needs ${FORMS[input][1]}, but has “${value}”`);
   }
-  const name = kind === "text" && nocase ? `${field}:nocase` : typed({ field, kind });
+  const name = kind === "text" && nocase ? `${field}:nocase` : typed({ field, kind, conversion });
   if (input !== "month") {
     return `${name} ${sign} ${kind === "text" ? quote(value) : value}`;
   }

@@ -127,7 +127,7 @@ export function recordsForm({ text, prefix, at }, go, readable) {
 
 /** @param {import("./query.js").Filter} filter */
 const filterInWords = ({ field, test, value }) =>
-  `${labelOf(field)} ${TESTS.get(test)?.words ?? "?"} ${value}`.trimEnd();
+  `${labelOf(split(field).field)} ${TESTS.get(test)?.words ?? "?"} ${value}`.trimEnd();
 
 /** @param {Query} query */
 export const hasTextFilter = ({ filters }) => filters.some(({ test }) => TESTS.get(test)?.kind === "text");
@@ -189,7 +189,8 @@ export function searchView(page, query, columns, go, options) {
   ];
   const addField = submitted((typed) => {
     const field = typed("name").split(".").map(writtenName).join(".");
-    const column = { field, kind: /** @type {Column["kind"]} */ (typed("kind")) };
+    const { field: kind, conversion } = split(typed("kind"));
+    const column = { field, kind: /** @type {Column["kind"]} */ (kind), conversion };
     fields = [...fields.filter((other) => other.field !== field), column];
     page.closeDialog();
     begin(column);
@@ -201,6 +202,11 @@ export function searchView(page, query, columns, go, options) {
       ["text", "texts"],
       ["number", "numbers"],
       ["date", "dates"],
+      ["date:timestamp", "dates in other formats, as in logs"],
+      ["date:epoch_s", "Unix times in seconds"],
+      ["date:epoch_ms", "Unix times in milliseconds"],
+      ["date:epoch_us", "Unix times in microseconds"],
+      ["date:epoch_ns", "Unix times in nanoseconds"],
       ["boolean", "true or false"],
     ])}
     <p><button class="send">Use this field</button></p>
@@ -211,7 +217,9 @@ export function searchView(page, query, columns, go, options) {
     const { input = "text" } = TESTS.get(filter.test) ?? {};
     const add = submitted(() =>
       page.act("filter", () => {
-        const added = { field: filter.column.field, test: filter.test, value: filter.value };
+        const { column, test, value } = filter;
+        const conversion = TESTS.get(test)?.kind === "date" ? (column.conversion ?? "") : "";
+        const added = { field: column.field + conversion, test, value };
         conditionOf(added);
         go({ filters: [...query.filters, added] });
       }),
@@ -274,11 +282,12 @@ export function searchView(page, query, columns, go, options) {
     </button>`;
   });
   const sums = () => fields.filter(({ kind }) => kind === "number").map(optionOf);
-  const groups = fields
-    .flatMap(({ field, kind }) =>
-      kind === "date" ? ["day", "month", "year"].map((period) => `${field}:${period}`) : field,
-    )
-    .map((name) => [name, groupLabel(name)]);
+  const groups = () =>
+    fields
+      .flatMap(({ field, kind, conversion = "" }) =>
+        kind === "date" ? ["day", "month", "year"].map((period) => `${field}${conversion}:${period}`) : field,
+      )
+      .map((name) => [name, groupLabel(name)]);
 
   // On a phone, the controls would fill the first screen, so they start collapsed there.
   let unfolded = false;
@@ -308,7 +317,7 @@ export function searchView(page, query, columns, go, options) {
             </div>
             <div class="row">
               ${choice("Add up", [["", "nothing"], ...sums()], query.sum, (sum) => go({ sum }))}
-              ${options.groups ? choice("Group by", [["", "nothing"], ...groups], query.group, (group) => go({ group })) : nothing}
+              ${options.groups ? choice("Group by", [["", "nothing"], ...groups()], query.group, (group) => go({ group })) : nothing}
             </div>
           </div>`
     }

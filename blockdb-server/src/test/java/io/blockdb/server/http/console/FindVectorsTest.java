@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Supplier;
@@ -37,6 +38,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("gate")
 class FindVectorsTest {
     private static final Path VECTORS = Path.of("../blockdb-proof/src/test/resources/vectors/find-v1.json");
+    private static final Path TIMES = VECTORS.resolveSibling("times-v1.json");
+    private static final String TYPES = "|:number|:time|:timestamp|:epoch_s|:epoch_ms|:epoch_us|:epoch_ns";
     private static final String ZONES =
             "UTC|GMT|WET|CET|MET|MEZ|WEST|WAT|CEST|MEST|MESZ|EET|CAT|SAST|EEST|EAT|AWST|HKT|SGT|JST"
                     + "|ACST|AEST|ACDT|AEDT|NZST|NZDT|EDT|EST|MDT|MST|PDT|AKDT|AKST|HST|CST|cet|+03|Z|";
@@ -59,6 +62,29 @@ class FindVectorsTest {
     }
 
     @Test
+    void bothReadEachFormatOfTime() throws Exception {
+        JsonNode times = JSON.readTree(TIMES.toFile()).get("cases");
+        ObjectNode cases = JSON.createObjectNode().put("description", "times");
+        ObjectNode records = cases.putObject("records");
+        ArrayNode queries = cases.putArray("queries");
+        for (int i = 0; i < times.size(); i++) {
+            records.put(
+                    "k" + i, "{\"i\":" + i + ",\"at\":" + times.get(i).get(1).asText() + "}");
+            queries.addObject()
+                    .putObject("query")
+                    .put("where", "i = " + i)
+                    .put("group_by", "at" + times.get(i).get(0).asText());
+        }
+        assertJavaScriptAgrees(cases);
+        for (int i = 0; i < times.size(); i++) {
+            JsonNode values =
+                    JSON.readTree(queries.get(i).at("/result/groups/0/values").toString());
+            assertEquals(
+                    times.get(i).get(2), values.get("at" + times.get(i).get(0).asText()), times.get(i)::toString);
+        }
+    }
+
+    @Test
     @Tag("full")
     void javaScriptReproducesThemAndRandomCases() throws Exception {
         ObjectNode cases = JSON.createObjectNode().put("description", "random");
@@ -70,6 +96,42 @@ class FindVectorsTest {
         for (int i = Sample.size(250, 600); i > 0; i--) {
             queries.addObject().set("query", query());
         }
+        assertJavaScriptAgrees(cases);
+    }
+
+    @Test
+    @Tag("full")
+    void bothReadMutatedTimesAlike() throws Exception {
+        JsonNode times = JSON.readTree(TIMES.toFile()).get("cases");
+        ObjectNode cases = JSON.createObjectNode().put("description", "mutated times");
+        ObjectNode records = cases.putObject("records");
+        for (int i = 0; i < 900; i++) {
+            StringBuilder text = new StringBuilder(
+                    JSON.readTree(times.get(random.nextInt(times.size())).get(1).asText())
+                            .asText());
+            int at = random.nextInt(text.length() + 1);
+            text.replace(at, at + random.nextInt(3), any("|0|1|9| |:|-|+|.|,|T|z|e|M|(|\n|\u017f|\u0661"));
+            records.put(
+                    "k" + i,
+                    JSON.createObjectNode()
+                            .put("i", i)
+                            .put("at", text.toString())
+                            .toString());
+        }
+        ArrayNode queries = cases.putArray("queries");
+        for (String fields : List.of("at:time, at:timestamp", "at:epoch_s, at:epoch_ns")) {
+            queries.addObject().putObject("query").put("group_by", "i, " + fields);
+        }
+        assertJavaScriptAgrees(cases);
+        for (JsonNode group : JSON.readTree(queries.get(0).at("/result/groups").toString())) {
+            if (!group.at("/values/at:time").isNull()) {
+                assertEquals(group.at("/values/at:time"), group.at("/values/at:timestamp"));
+            }
+        }
+    }
+
+    /** Adds Java's results to the cases, and asserts that JavaScript reproduces them and the fixed vectors. */
+    private void assertJavaScriptAgrees(JsonNode cases) throws Exception {
         // The name of a group may have half of a surrogate pair, which UTF-8 cannot hold.
         String escaped = Pattern.compile("\\p{Cs}")
                 .matcher(withResults(cases))
@@ -80,8 +142,8 @@ class FindVectorsTest {
                         Program.NODE.require(), "src/test/js/find_test.mjs", VECTORS.toString(), file.toString())
                 .redirectErrorStream(true)
                 .start();
-        int all =
-                queries.size() + JSON.readTree(VECTORS.toFile()).get("queries").size();
+        int all = cases.get("queries").size()
+                + JSON.readTree(VECTORS.toFile()).get("queries").size();
         assertEquals(all + " queries agree\n", new String(node.getInputStream().readAllBytes(), UTF_8));
     }
 
@@ -218,12 +280,12 @@ class FindVectorsTest {
     }
 
     private String field() {
-        return path() + any("|:number|:time");
+        return path() + any(TYPES);
     }
 
     private String comparison() {
-        String type = any("|:number|:time");
-        Supplier<String> literal = () -> type.equals(":time")
+        String type = any(TYPES);
+        Supplier<String> literal = () -> type.matches(":time.*|:epoch.*")
                 ? "'" + time() + "'"
                 : !type.isEmpty() || random.nextBoolean() ? number() : mostly("'" + text() + "'", "true|false");
         return switch (random.nextInt(11)) {
@@ -255,7 +317,7 @@ class FindVectorsTest {
                     : query.put("order", several(2, ", ", () -> field() + any("|:desc|:asc")));
         }
         if (random.nextBoolean()) {
-            query.put("group_by", several(2, ",", () -> path() + any("|:number|:time|:day|:month|:year")));
+            query.put("group_by", several(2, ",", () -> field() + any("||:day|:month|:year")));
         }
         return query.put("sum", path() + any("|:number")).put(any("min|max"), several(2, ",", this::field));
     }

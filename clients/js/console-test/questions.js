@@ -97,6 +97,63 @@ test("the evidence of the tutorial's deleted invoice has no other invoice", asyn
   }
 });
 
+test("one user's changes say that their totals are everybody's, and lead to what that user did", async (t) => {
+  const server = await sharded;
+  const table = "fees";
+  await server.admin.createTable(table, { policy: "versioned", proved: true });
+  /** @type {(key: string, amount: number, onBehalfOf: string) => Promise<unknown>} */
+  const put = (key, amount, onBehalfOf) =>
+    server.admin.put(key, JSON.stringify({ amount, note: onBehalfOf }), { table, onBehalfOf });
+  await put("f1", 100, "carl");
+  await put("f2", 200, "carl");
+  /** @type {{cut: string}} */
+  const { cut } = await server.admin.request("scan", { query: { table } });
+  await put("f1", 100, "ann");
+  await put("f2", 200, "ann");
+  await server.admin.delete("f1", { table, onBehalfOf: "bob" });
+  await put("f2", 9200, "bob");
+  const page = await tab(t, server, server.token);
+  const all = `changes?table=${table}&from=${cut}&sum=amount`;
+  await visit(page, all);
+  assert.doesNotMatch(await textOf(page), /net effect|Show only/);
+
+  await visit(page, `${all}&for=ann&prefix=f`);
+  assert.match(await textOf(page), /Difference 8,900 .*These sums are the net effect of all authors' changes/);
+  await mustBeAccessible(page, "the changes of one user");
+  await press(page, "Show only what this user did");
+  assert.match(await textOf(page), /Before 300 After 300 Difference 0 .*2 entries/);
+  assert.doesNotMatch(await textOf(page), /bob|net effect/);
+  await verdictOf(page, await savedEvidence(page));
+  assert.match(await textOf(page), /2 changed; expiries are not listed .* The activity log lists no expiries/);
+
+  const { text } = await openEvidence(page, `${all}&for=ann`);
+  assert.match(text, /2 records with matching changes, net effect of all authors' changes: 1 changed, 1 deleted/);
+  assert.match(text, /Difference 8,900 Scope of these sums: net effect of all authors' changes\./);
+});
+
+test("records that a changed field could not be compared in are named before their evidence is saved", async (t) => {
+  const server = await sharded;
+  const table = "salaries";
+  await server.admin.createTable(table, { policy: "versioned", proved: true });
+  for (const round of [1, 2]) {
+    await server.admin.put("raised", JSON.stringify({ salary: round }), { table });
+    await server.admin.put("scanned", JSON.stringify({ salary: 1, round, scan: "A".repeat(140_000) }), { table });
+  }
+  const page = await tab(t, server, server.token);
+  await visit(page, `changes?table=${table}&changed=salary`);
+  await page.getByText("changes that could not be compared").waitFor();
+  await press(page, "Save evidence");
+  assert.match(
+    await page.getByRole("dialog").innerText(),
+    /1 record could not be compared.*the file discloses its record, although the field may be unchanged\.\s+scanned\s/s,
+  );
+  await page.keyboard.press("Escape");
+  await verdictOf(page, await savedEvidence(page));
+  assert.deepEqual(await page.locator(".record", { hasText: "Not compared" }).locator("h3").allInnerTexts(), [
+    "scanned",
+  ]);
+});
+
 test("no evidence of the previous list is offered while a search loads", async (t) => {
   const server = await single;
   const page = await tab(t, server, server.token);

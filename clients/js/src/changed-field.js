@@ -39,23 +39,44 @@ export class ChangedField {
    * @returns {string | undefined} the field's values in the entry, as a canonical JSON array; undefined if they cannot
    *     be determined
    */
-  #valuesIn({ value }) {
-    if (!value || value.length > VALUE_BYTES_MAX) {
-      return undefined;
-    }
-    const first = String.fromCharCode(value.find((byte) => !" \t\r\n".includes(String.fromCharCode(byte))) ?? 0);
-    if (first !== "{") {
-      // A JSON array, or text after a byte order mark (0xEF), may contain the field, so its values are unknown.
-      return "[\xef".includes(first) ? undefined : "[]";
-    }
+  #valuesIn(entry) {
+    const tree = treeOf(entry);
     try {
-      // Parse numbers as symbols, which keep their digits and cannot be confused with strings.
-      return sortedJson(valuesAt(parseJson(toText(value), Symbol), this.#path));
+      return tree === undefined ? undefined : sortedJson(valuesAt(tree, this.#path));
     } catch {
-      return undefined;
+      return undefined; // The value is nested too deeply for the stack.
     }
   }
 }
+
+/**
+ * Parses an entry's value. Returns undefined if it is missing, too long or malformed. Plain text has no fields.
+ *
+ * @type {(entry: Entry) => unknown}
+ */
+function treeOf({ value }) {
+  if (!value || value.length > VALUE_BYTES_MAX) {
+    return undefined;
+  }
+  const first = String.fromCharCode(value.find((byte) => !" \t\r\n".includes(String.fromCharCode(byte))) ?? 0);
+  if (first !== "{") {
+    // A JSON array, or text after a byte order mark (0xEF), may contain the field, so its values are unknown.
+    return "[\xef".includes(first) ? undefined : {};
+  }
+  try {
+    // Parse numbers as symbols, which keep their digits and cannot be confused with strings.
+    return parseJson(toText(value), Symbol);
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * Returns whether the fields of an entry's value can be compared.
+ *
+ * @param {Entry} entry
+ */
+export const isComparable = (entry) => treeOf(entry) !== undefined;
 
 /**
  * Returns the values at a field path. An array on the path is searched element by element.

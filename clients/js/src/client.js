@@ -324,6 +324,9 @@ export class BlockDb {
    * Counts the records that `diff` would list, and sums the fields in `sum` before and after the changes. The results
    * cannot be verified, so a client with `keys` must pass `verify: false`.
    *
+   * Counts and sums are net effects of whole records. They include the changes that `author`, `kinds` or `changedField`
+   * does not match, such as those of other authors. `activity` lists only the matching changes.
+   *
    * @param {DiffOptions & {sum?: string}} [options]
    * @returns {Promise<DiffTotals>}
    */

@@ -161,6 +161,6 @@ export async function fetchEvidence(trust, options) {
     // Complete is then signed instead of proved.
     return fetchEvidence(trust, { ...options, withoutCompleteness: true });
   }
-  const { verdict, complete, revealedKeys, selection } = proved;
-  return { html: file, verdict, complete, revealedKeys, ...(selection && { selection }) };
+  const { verdict, complete, revealedKeys, uncomparedKeys, selection } = proved;
+  return { html: file, verdict, complete, revealedKeys, uncomparedKeys, ...(selection && { selection }) };
 }

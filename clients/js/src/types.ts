@@ -637,6 +637,8 @@ export interface EvidenceFile {
   selection?: { word: "unproved" | "filtered" | "counted" | "proved"; sentence: string };
   /** The keys of other records that the file discloses. `whole` is false if only a prefix of the key is disclosed. */
   revealedKeys: { key: Uint8Array; whole: boolean }[];
+  /** The records that `changedField` could not compare. The file has their values, although the field may be unchanged. */
+  uncomparedKeys: Uint8Array[];
 }
 
 /** The details of an error response. `RefusedError` documents the fields. */

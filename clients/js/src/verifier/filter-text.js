@@ -2,7 +2,7 @@
 // a broad one. docs/internals/verdict.md specifies the wording, which the Java checker shares.
 
 import { base64, equal, hex } from "./bytes.js";
-import { count, plural } from "./headline.js";
+import { plural } from "./nouns.js";
 import { KEY_FILTERS } from "./question.js";
 
 /**
@@ -13,9 +13,12 @@ import { KEY_FILTERS } from "./question.js";
 /**
  * @typedef {object} FilterText
  * @property {boolean} namesKinds whether the query filters by kind of change
- * @property {string} emptyResult the text for a diff or log without rows. Only a query without filters gets "no change"
- * @property {(rows: {kind: string}[]) => string} beforeCounts returns the text that precedes a diff's counts. The
- *     counts are net effects, which may be of other kinds than the query selects
+ * @property {string[]} kindsInPlural the nouns for those kinds, such as "deletions"
+ * @property {(change: {kind: string}) => boolean} allows returns whether an event or row passes the filter `kind`
+ * @property {boolean} selectsEventsBeyondKind whether a filter other than known kinds selects single events, as
+ *     `author` does. In a diff, only the filters on keys and `where` are known to select whole records
+ * @property {(anyKind: string) => string} emptyResult returns the text for a diff or log without rows, given the noun
+ *     for what the query lists if it names no kinds
  * @property {string} inHeadline the suffix of the headline; empty without filters
  * @property {string} inClaim the prefix of the claim Complete, such as "only deletions: "; empty without filters
  */
@@ -86,11 +89,10 @@ export function filterTextOf(part) {
   const limits = [namesKinds && `only ${kinds.map(plural).join(" and ")}`, others.length > 0 && filteredBy(others)];
   return {
     namesKinds,
-    emptyResult: `no ${others.length > 0 ? "matching " : ""}${kinds.join(" or ") || "change"}`,
-    beforeCounts: (rows) =>
-      !namesKinds || rows.every(({ kind }) => kinds.includes(NOUNS.get(kind) ?? ""))
-        ? ""
-        : `${count(rows.length, "record")} with ${kinds.map(plural).join(" or ")}, net effect `,
+    kindsInPlural: kinds.map(plural),
+    allows: ({ kind }) => !namesKinds || kinds.includes(NOUNS.get(kind) ?? ""),
+    selectsEventsBeyondKind: others.some(({ name }) => !KEY_FILTERS.includes(name) && name !== "where"),
+    emptyResult: (anyKind) => `no ${others.length > 0 ? "matching " : ""}${kinds.join(" or ") || anyKind}`,
     inHeadline: filters.length > 0 ? ` (${filteredBy(filters)})` : "",
     inClaim: filters.length > 0 ? `${limits.filter(Boolean).join(", ")}: ` : "",
   };

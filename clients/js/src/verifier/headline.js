@@ -1,7 +1,8 @@
 // Builds the headline of an evidence file's verdict: the table, the period that the evidence covers, and the result.
 
-import { KINDS } from "./question.js";
-import { rowsOf, storiesOf } from "./rows.js";
+import { count } from "./nouns.js";
+import { storiesOf } from "./rows.js";
+import { summarise } from "./summary.js";
 
 /**
  * @typedef {import("./evidence.js").Part} Part
@@ -16,16 +17,6 @@ import { rowsOf, storiesOf } from "./rows.js";
  * @param {number} micros since the Unix epoch
  */
 export const date = (micros) => new Date(Math.floor(micros / 1000)).toISOString().slice(0, 16).replace("T", " ");
-
-/** @type {(noun: string) => string} */
-export const plural = (noun) => `${noun.replace(/y$/, "ie")}s`;
-
-/**
- * Formats a count with its noun. There are no thousands separators, so that all checkers print the same text.
- *
- * @type {(number: number, noun: string) => string}
- */
-export const count = (number, noun) => `${number} ${number === 1 ? noun : plural(noun)}`;
 
 /**
  * Returns a bound's time if the bound is given only as a time, without heights.
@@ -79,18 +70,15 @@ export function datesOf(parts) {
 /**
  * Summarises the file's result for the headline, such as "2 added, 1 deleted" or "3 records".
  *
- * @type {(parts: Part[], filters: FilterText) => string}
+ * @type {(parts: Part[]) => string}
  */
-function resultOf(parts, { emptyResult, beforeCounts }) {
+function resultOf(parts) {
   const [{ question }] = parts;
   if (!question || question.kind === "find") {
     const records = count(storiesOf(parts).length, "record");
     return question ? records : `${count(parts.flatMap((part) => part.revisions).length, "entry")} of ${records}`;
   }
-  const rows = rowsOf(parts, question);
-  const numbers = KINDS.map((kind) => rows.filter((row) => row.kind === kind).length);
-  const counts = KINDS.flatMap((kind, i) => (numbers[i] > 0 ? `${numbers[i]} ${kind}` : [])).join(", ");
-  return (question.kind === "diff" ? beforeCounts(rows) : "") + counts || emptyResult;
+  return summarise(parts, question).result;
 }
 
 /** @type {(part: Part, dates: Dates) => string} */
@@ -108,5 +96,5 @@ function periodOf({ question }, { from, until }) {
 export function subjectOf(parts, dates, filters) {
   const [{ table }] = parts;
   const period = isBefore(dates.from, dates.until) ? "" : `, ${periodOf(parts[0], dates)} UTC`;
-  return `${table}${period}: ${resultOf(parts, filters)}${filters.inHeadline}`;
+  return `${table}${period}: ${resultOf(parts)}${filters.inHeadline}`;
 }

@@ -3,7 +3,8 @@
 // interface prints the result of verdictOf, and adds no assessment of its own.
 
 import { filterTextOf } from "./filter-text.js";
-import { count, date, datesOf, subjectOf } from "./headline.js";
+import { date, datesOf, subjectOf } from "./headline.js";
+import { count } from "./nouns.js";
 import { CAUSES, SOURCES } from "./recording.js";
 import { isWithheld } from "./rows.js";
 
@@ -49,7 +50,7 @@ const REASONS = {
   receipts: ["proved", "%s"],
   writes: ["proved", "every %swrite up to block %s"],
   corrections: ["proved", "every %swrite to an existing record up to block %s"],
-  erasures: ["proved", "erasures and expiries are signed"],
+  erasures: ["proved", "erasures %sare signed"],
   checkpoint: ["proved", "your checkpoint or witness covers block %s%s"],
   counted: ["signed", "%s of %s, as counted by %s"],
   sealed: ["signed", "the server has chosen the records"],
@@ -142,14 +143,17 @@ const lastBlocks = (parts) => parts.map(({ coverage }) => coverage.end - 1).join
 function complete(parts, { unlinked, retired, stolen }, { endsEarly, reach }, namesKinds) {
   /** @type {Finding} */
   const early = endsEarly && ["early", date(reach)];
+  const [{ question }] = parts;
   if (parts.every((part) => part.complete)) {
     const proved = parts.every(({ coverage }) => coverage.proves === "writes") ? "writes" : "corrections";
     return claimOf(
-      [[proved, namesKinds ? "such " : "", lastBlocks(parts)], !stolen && ["erasures"]],
+      [
+        [proved, namesKinds ? "such " : "", lastBlocks(parts)],
+        !stolen && ["erasures", question?.kind === "log" ? "" : "and expiries "],
+      ],
       [early, unlinked],
     );
   }
-  const [{ question }] = parts;
   const signers = Math.min(...parts.map(({ answer }) => answer?.count?.signed ?? 0));
   const shown = parts.reduce((sum, { answer }) => sum + (answer?.selected ?? 0), 0);
   const counted = parts.reduce((sum, { answer }) => sum + (answer?.count?.writes ?? 0), 0);

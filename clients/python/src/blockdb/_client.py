@@ -541,6 +541,9 @@ class Client(Administration):
     ) -> DiffTotals:
         """Counts the records that `diff` would list, and sums the fields in `sum` before and after the period.
 
+        Counts and sums are net effects of whole records. They include the changes that `author`, `kinds` or
+        `changed_field` does not match, such as those of other authors. `activity` lists only the matching changes.
+
         No proof covers the result, so a client with `keys` must pass `verify=False`.
         """
         self._check_may_believe("a count or a sum", verify)

@@ -86,6 +86,9 @@ public final class Diff implements Iterable<RecordChange> {
      * Returns the server's counts of the changed records, and optionally sums of their fields. The totals also
      * {@linkplain DiffTotals#gaps report the fields} that the query's conditions could not compare.
      *
+     * <p>Counts and sums are net effects of whole records. They include the changes that a filter on author, kind or
+     * changed field does not match, such as those of other authors. The activity log lists only the matching changes.
+     *
      * @param fields the JSON fields to sum before and after the changes, separated by commas; empty for none
      */
     public DiffTotals totals(String fields) {

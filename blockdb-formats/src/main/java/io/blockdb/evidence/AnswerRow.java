@@ -23,12 +23,14 @@ import org.jspecify.annotations.Nullable;
  * @param kind the kind of change. A record that a search has found counts as added
  * @param before the entry with the value before the change; null if there was no value
  * @param after the entry with the value after the change; null if there is no value
+ * @param events in a diff, all events of the record in the period; otherwise the row's one event
  */
 public record AnswerRow(
         ProvedEntry entry,
         RecordChange.Kind kind,
         @Nullable ProvedEntry before,
-        @Nullable ProvedEntry after) {
+        @Nullable ProvedEntry after,
+        List<RowEvent> events) {
     /** Derives the rows of a query result, ordered by shard and then by key. */
     public static List<AnswerRow> of(Answer answer) throws IOException {
         EvidenceQuestion question = answer.question();
@@ -44,7 +46,7 @@ public record AnswerRow(
                     Answer.byKey(part.revisions()).values()) {
                 rows.addAll(
                         question.kind() == EvidenceQuestion.Kind.DIFF
-                                ? change(history, listed, new ChangeBuilder<>(wanted, fromTime, toTime))
+                                ? change(history, listed, wanted, fromTime, toTime)
                                 : logRows(history, listed));
             }
         }
@@ -55,7 +57,7 @@ public record AnswerRow(
      * Returns the key of the row's record. This may differ from the key of {@code entry}, since an erasure is an entry
      * of {@code _erasures}.
      */
-    byte[] key() {
+    public byte[] key() {
         return Objects.requireNonNullElse(before, entry).key();
     }
 
@@ -70,7 +72,9 @@ public record AnswerRow(
     }
 
     private static List<AnswerRow> change(
-            List<Evidence.Revision> history, Set<Long> listed, ChangeBuilder<Checked> change) throws IOException {
+            List<Evidence.Revision> history, Set<Long> listed, DiffQuery wanted, long fromTime, long toTime)
+            throws IOException {
+        ChangeBuilder<Checked> change = new ChangeBuilder<>(wanted, fromTime, toTime);
         for (int i = history.size() - 1; i >= 0; i--) {
             ProvedEntry entry = history.get(i).entry();
             ProvedEntry erasure = history.get(i).erasure();
@@ -90,7 +94,8 @@ public record AnswerRow(
                 history.get(history.size() - 1).entry(),
                 change.kind(),
                 before == null ? null : before.entry,
-                after == null ? null : after.entry));
+                after == null ? null : after.entry,
+                RowEvent.of(history, listed, fromTime, toTime)));
     }
 
     private static List<AnswerRow> logRows(List<Evidence.Revision> history, Set<Long> listed) {
@@ -103,7 +108,7 @@ public record AnswerRow(
                 rows.add(logRow(last, entry));
             }
             if (erasure != null && listed.contains(erasure.sequence())) {
-                rows.add(new AnswerRow(erasure, RecordChange.Kind.ERASED, entry, null));
+                rows.add(new AnswerRow(erasure, RecordChange.Kind.ERASED, entry, null, List.of(RowEvent.ERASURE)));
             }
             last = entry;
         }
@@ -111,9 +116,9 @@ public record AnswerRow(
     }
 
     private static AnswerRow logRow(@Nullable ProvedEntry last, ProvedEntry write) {
-        RecordChange.Kind kind = Corrections.kindOf(last, write);
-        return new AnswerRow(
-                write, kind, kind == RecordChange.Kind.ADDED ? null : last, write.deletion() ? null : write);
+        RowEvent event = RowEvent.ofWrite(last, write);
+        ProvedEntry before = event.kind() == RecordChange.Kind.ADDED ? null : last;
+        return new AnswerRow(write, event.kind(), before, event.written(), List.of(event));
     }
 
     /**

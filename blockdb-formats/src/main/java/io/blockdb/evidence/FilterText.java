@@ -2,6 +2,7 @@ package io.blockdb.evidence;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.db.RecordChange;
 import io.blockdb.evidence.EvidenceQuestion.Filter;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -43,17 +44,22 @@ final class FilterText {
      */
     private final List<String> kinds;
 
-    FilterText(Evidence evidence) {
-        Answer answer = evidence.answer();
-        List<String> names = answer == null
-                ? List.of()
-                : List.of(answer.question().text("kind").split(",", -1));
-        this.filters = answer == null
-                ? filtersOf(evidence.selection())
-                : answer.question().filters();
-        this.kinds = NOUNS.keySet().containsAll(names)
-                ? names.stream().distinct().map(NOUNS::get).toList()
+    FilterText(EvidenceQuestion question) {
+        this(question.filters(), List.of(question.text("kind").split(",", -1)));
+    }
+
+    private FilterText(List<Filter> filters, List<String> kindNames) {
+        this.filters = filters;
+        this.kinds = NOUNS.keySet().containsAll(kindNames)
+                ? kindNames.stream().distinct().map(NOUNS::get).toList()
                 : List.of();
+    }
+
+    static FilterText of(Evidence evidence) {
+        Answer answer = evidence.answer();
+        return answer == null
+                ? new FilterText(filtersOf(evidence.selection()), List.of())
+                : new FilterText(answer.question());
     }
 
     private static List<Filter> filtersOf(EvidenceSelection keys) {
@@ -68,27 +74,32 @@ final class FilterText {
         return !kinds.isEmpty();
     }
 
-    /**
-     * Returns the text for a diff or log without rows, such as "no deletion". Only a query without filters gets "no
-     * change".
-     */
-    String emptyResult() {
-        return (others().isEmpty() ? "no " : "no matching ") + (namesKinds() ? String.join(" or ", kinds) : "change");
+    /** Returns whether events of a kind pass the filter {@code kind}. All do unless it names only known kinds. */
+    boolean allows(RecordChange.Kind kind) {
+        return !namesKinds() || kinds.contains(NOUNS.get(kind.toString()));
     }
 
     /**
-     * Returns the text that precedes the counts of a diff filtered by kind, or the empty string if every row has a
-     * requested kind. The counts are net effects, so a deleted and recreated record counts as changed. Without this
-     * prefix, a query for deletions would seem to have found none.
+     * Returns whether a filter other than known kinds selects single events, as {@code author} does. In a diff, only
+     * the filters on keys and {@code where} are known to select whole records.
      */
-    String beforeCounts(List<AnswerRow> rows) {
-        return !namesKinds()
-                        || rows.stream()
-                                .allMatch(row ->
-                                        kinds.contains(NOUNS.get(row.kind().toString())))
-                ? ""
-                : Headline.count(rows.size(), "record") + " with "
-                        + kinds.stream().map(Headline::plural).collect(Collectors.joining(" or ")) + ", net effect ";
+    boolean selectsEventsBeyondKind() {
+        return others().stream()
+                .anyMatch(each -> !EvidenceQuestion.KEY_FILTERS.contains(each.name())
+                        && !each.name().equals("where"));
+    }
+
+    String kindsInPlural(String conjunction) {
+        return kinds.stream().map(Headline::plural).collect(Collectors.joining(conjunction));
+    }
+
+    /**
+     * Returns the text for a diff or log without rows, such as "no deletion".
+     *
+     * @param anyKind the noun for what the query lists if it names no kinds
+     */
+    String emptyResult(String anyKind) {
+        return (others().isEmpty() ? "no " : "no matching ") + (namesKinds() ? String.join(" or ", kinds) : anyKind);
     }
 
     /** Returns the suffix of the headline that lists all filters, or the empty string without filters. */
@@ -103,7 +114,7 @@ final class FilterText {
     String inClaim() {
         List<String> limits = new ArrayList<>();
         if (namesKinds()) {
-            limits.add("only " + kinds.stream().map(Headline::plural).collect(Collectors.joining(" and ")));
+            limits.add("only " + kindsInPlural(" and "));
         }
         if (!others().isEmpty()) {
             limits.add(filteredBy(others()));

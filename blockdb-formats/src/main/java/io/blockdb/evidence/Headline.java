@@ -1,7 +1,5 @@
 package io.blockdb.evidence;
 
-import io.blockdb.db.DiffTotals;
-import io.blockdb.db.RecordChange;
 import io.blockdb.service.Recording;
 import java.io.IOException;
 import java.time.Instant;
@@ -11,8 +9,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.function.ToLongFunction;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -124,8 +120,8 @@ final class Headline {
     }
 
     String text(FilterText filters) throws IOException {
-        return evidence.selection().table() + (isBeforeStart(until()) ? "" : ", " + dates() + " UTC") + ": "
-                + result(filters) + filters.inHeadline();
+        return evidence.selection().table() + (isBeforeStart(until()) ? "" : ", " + dates() + " UTC") + ": " + result()
+                + filters.inHeadline();
     }
 
     private String dates() {
@@ -137,24 +133,12 @@ final class Headline {
         return (asked ? "from " : "from its initial load at ") + date(from) + " until " + date(until());
     }
 
-    private String result(FilterText filters) throws IOException {
+    private String result() throws IOException {
         if (answer == null) {
             List<Evidence.Revision> revisions = evidence.revisions();
             return count(revisions.size(), "entry") + " of "
                     + count(Answer.byKey(revisions).size(), "record");
         }
-        List<AnswerRow> rows = AnswerRow.of(answer);
-        if (isSearch()) {
-            return count(rows.size(), "record");
-        }
-        DiffTotals totals = AnswerRow.totals(rows, "");
-        String lead = answer.question().kind() == EvidenceQuestion.Kind.DIFF ? filters.beforeCounts(rows) : "";
-        return rows.isEmpty()
-                ? filters.emptyResult()
-                : lead
-                        + Stream.of(RecordChange.Kind.values())
-                                .filter(kind -> totals.count(kind) > 0)
-                                .map(kind -> totals.count(kind) + " " + kind)
-                                .collect(Collectors.joining(", "));
+        return new AnswerSummary(answer).result();
     }
 }

@@ -11,7 +11,7 @@ public enum Reason {
     RECEIPTS(Word.PROVED, "%s"),
     WRITES(Word.PROVED, "every %swrite up to block %s"),
     CORRECTIONS(Word.PROVED, "every %swrite to an existing record up to block %s"),
-    ERASURES(Word.PROVED, "erasures and expiries are signed"),
+    ERASURES(Word.PROVED, "erasures %sare signed"),
     CHECKPOINT(Word.PROVED, "your checkpoint or witness covers block %s%s"),
     COUNTED(Word.SIGNED, "%s of %s, as counted by %s"),
     SEALED(Word.SIGNED, "the server has chosen the records"),

@@ -107,7 +107,7 @@ public final class Verdict {
     private Verdict(Evidence evidence, Map<LedgerId, Long> covered) throws IOException {
         this.evidence = evidence;
         this.dates = new Headline(evidence);
-        this.filters = new FilterText(evidence);
+        this.filters = FilterText.of(evidence);
         this.subject = dates.text(filters);
         findings.put(Claim.GENUINE, genuine());
         findings.put(Claim.COMPLETE, complete());
@@ -150,7 +150,9 @@ public final class Verdict {
             finding.establish(
                     all ? Reason.WRITES : Reason.CORRECTIONS, filters.namesKinds() ? "such " : "", lastBlocks());
             if (sealers(KeyEnd::stolen).isEmpty()) {
-                finding.establish(Reason.ERASURES);
+                Answer answer = evidence.answer();
+                boolean isLog = answer != null && answer.question().kind() == EvidenceQuestion.Kind.LOG;
+                finding.establish(Reason.ERASURES, isLog ? "" : "and expiries ");
             }
         } else {
             signedComplete(finding);

@@ -62,6 +62,8 @@
  *       ({@code EvidenceWriter#end}, {@code EvidenceTest}).
  *   <li>No record outside the result is added for a proof, although state proofs disclose neighbouring keys
  *       ({@code AnswerWriter#select}, {@code cli.prove.EvidenceDisclosureTest}).
+ *   <li>A count or sum says so if it may include changes that the filters do not match ({@code AnswerSummary},
+ *       {@code AnswerModelTest}).
  *   <li>A trusted checkpoint is replaced only by one that provably extends it ({@code client.TrustedLedgerTest}).
  * </ul>
  *

@@ -2,7 +2,8 @@
 
 import { sumChanges } from "blockdb/src/change-sums.js";
 import { search } from "blockdb/src/find/search.js";
-import { causeOf, isPut, rowsOf } from "blockdb/src/verifier/rows.js";
+import { causeOf, isPut } from "blockdb/src/verifier/rows.js";
+import { summarise } from "blockdb/src/verifier/summary.js";
 import { html, nothing } from "lit-html";
 import { authorOf, difference, missingValue, tableOf, unchangedOf, validUntil, whole } from "./records.js";
 import { counted, keyOf, stored, timeOf } from "./values.js";
@@ -61,10 +62,11 @@ function stepView(part, step) {
  * Renders one record with its events. An update is followed by the whole value, because a key such as a UUID does not
  * identify the record to a person.
  *
- * @param {Row} row
+ * @type {(row: Row, isUncompared: boolean) => unknown}
  */
-const rowView = ({ part, key, steps, after }) => html`<section class="record">
+const rowView = ({ part, key, steps, after }, isUncompared) => html`<section class="record">
   <header><h3>${keyOf(key)}</h3></header>
+  ${isUncompared ? warning("Not compared: a value is erased, above 128 KiB or not a valid JSON object. The field may be unchanged.") : nothing}
   <ol>
     ${steps.map((step) => stepView(part, step))}
     ${after?.value && steps.some(({ kind }) => kind === "changed") ? html`<li class="result"><p class="when">Value afterwards</p><div>${whole(after.value)}</div></li>` : nothing}
@@ -88,9 +90,9 @@ const limitsOfSums = (gaps, currencies) => [
 /**
  * Renders the sums of the fields in `sum` before and after the changes, and their difference.
  *
- * @type {(rows: Row[], sum: string) => Promise<unknown>}
+ * @type {(summary: import("blockdb/src/verifier/summary.js").AnswerSummary, sum: string) => Promise<unknown>}
  */
-async function changeSums(rows, sum) {
+async function changeSums({ rows, sumRemarks }, sum) {
   const { sums, gaps, currencies } = await sumChanges(rows, sum);
   const repeats = new Set(rows.map(({ key }) => key)).size < rows.length;
   const cards = sums.map(
@@ -99,7 +101,8 @@ async function changeSums(rows, sum) {
         ${["Before", "After", "Difference"].map((name, i) => html`<div><dt>${name}</dt><dd>${stored(grouped(figures[i]))}</dd></div>`)}
       </dl>`,
   );
-  return html`${cards} ${limitsOfSums(gaps, currencies)}
+  return html`${cards} ${sumRemarks.length > 0 ? warning(`Scope of these sums: ${sumRemarks.join("; ")}.`) : nothing}
+    ${limitsOfSums(gaps, currencies)}
     ${repeats ? html`<p class="aside">A record with several rows counts once for each, before and after.</p>` : nothing}`;
 }
 
@@ -145,10 +148,13 @@ export async function answerOf(evidence, question, stories) {
   if (kind === "find") {
     return foundView(question, stories);
   }
-  const rows = rowsOf(evidence.parts, question);
+  const summary = summarise(evidence.parts, question);
+  const [{ rows }, uncompared] = [summary, new Set(summary.uncompared)];
   const hasMore = rows.length > 0 && kind === "log" && question.filters.length > 0;
-  return html`${sum ? await changeSums(rows, sum) : nothing}
+  return html`${sum ? await changeSums(summary, sum) : nothing}
     <h2>${kind === "log" ? counted(rows.length, "entry", "entries") : counted(rows.length, "record")}</h2>
-    ${rows.length > 0 ? rows.map(rowView) : html`<p>The file has no such change in this period.</p>`}
+    ${summary.sumsOtherChanges ? html`<p class="aside">Each record has all its changes in the period. For only the matching ones, ask for evidence of the activity log.</p>` : nothing}
+    ${rows.length > 0 ? rows.map((row) => rowView(row, uncompared.has(row))) : html`<p>The file has no such ${kind === "log" ? "entry" : "change"} in this period.</p>`}
+    ${kind === "log" ? html`<p class="aside">The activity log lists no expiries. For those, ask for evidence of the table’s changes.</p>` : nothing}
     ${hasMore ? html`<p class="aside">The file’s data also has any other write of these records in the period.</p>` : nothing}`;
 }

@@ -40,7 +40,7 @@ record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to, 
     }
 
     DiffPage ask(ShardReader source, DiffQuery query) throws IOException {
-        if (query.authors().isEmpty()) {
+        if (query.authors().isEmpty() && query.changedField().isEmpty()) {
             return withoutWarnings(source, query);
         }
         try {

@@ -467,7 +467,9 @@ public final class CrossShardReads {
     static ActivityReader.Part activity(
             ShardReader reader, Cut from, Cut to, ActivityQuery query, long remaining, Consumer<String> warnings)
             throws IOException {
-        if (query.authors().isEmpty() && query.reference().isEmpty()) {
+        if (query.authors().isEmpty()
+                && query.reference().isEmpty()
+                && query.changedField().isEmpty()) {
             return activity(reader, from, to, query, remaining);
         }
         try {

@@ -6,6 +6,7 @@ import io.blockdb.db.RecordChange.Event;
 import io.blockdb.db.RecordChange.Kind;
 import io.blockdb.db.RecordChange.Value;
 import io.blockdb.db.find.ChangedField;
+import io.blockdb.db.find.ChangedField.Match;
 import io.blockdb.db.find.JointAuthors;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -32,7 +33,10 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
     private final long toTime;
     private final List<LazyEvent> events = new ArrayList<>();
     private long eventCount;
-    private boolean hasWantedEvent;
+
+    /** The strongest match among the events that pass the filters on kind and author. */
+    private Match match = Match.UNCHANGED;
+
     private @Nullable String warning;
     private boolean meetsConditions;
     private long baseSequence = -1;
@@ -174,7 +178,7 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
             return;
         }
         if (query.authors().isEmpty()) {
-            hasWantedEvent = hasWantedEvent || changesField(kind, older);
+            matchField(kind, older);
         } else {
             matchAuthor(event.get().author(), kind, older);
         }
@@ -182,30 +186,37 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
 
     private void matchAuthor(String author, Kind kind, @Nullable R older) throws IOException {
         if (query.authors().stream().anyMatch(Author.parse(author)::matches)) {
-            hasWantedEvent = hasWantedEvent || changesField(kind, older);
+            matchField(kind, older);
         } else if (warning == null) {
             String found = JointAuthors.warning(author, query.authors(), "");
-            warning = found != null && changesField(kind, older) ? found : null;
+            warning = found != null && compareField(kind, older) != Match.UNCHANGED ? found : null;
         }
     }
 
-    private boolean changesField(Kind kind, @Nullable R older) throws IOException {
+    private void matchField(Kind kind, @Nullable R older) throws IOException {
+        if (match != Match.CHANGED) {
+            Match found = compareField(kind, older);
+            match = found == Match.UNCHANGED ? match : found;
+        }
+    }
+
+    private Match compareField(Kind kind, @Nullable R older) throws IOException {
         if (field == null) {
-            return true;
+            return Match.CHANGED;
         }
         if (kind == Kind.ADDED || kind == Kind.ERASED) {
-            return false;
+            return Match.UNCHANGED;
         }
         byte[] olderValue = older == null ? null : older.bytesToCompare();
         return kind == Kind.CHANGED
-                ? field.differs(olderValue, Objects.requireNonNull(newer).bytesToCompare())
-                : field.isIn(olderValue);
+                ? field.ofUpdate(olderValue, Objects.requireNonNull(newer).bytesToCompare())
+                : field.ofRemoval(olderValue);
     }
 
     /** Finishes the record after its last revision, and returns whether the record matches the query. */
     public boolean end() throws IOException {
         recordNewerEvent(Kind.ADDED, null);
-        return hasWantedEvent && meetsConditions;
+        return hasWantedEvent() && meetsConditions;
     }
 
     /**
@@ -213,7 +224,15 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
      * {@link #end}.
      */
     boolean hasWantedEvent() {
-        return hasWantedEvent;
+        return match != Match.UNCHANGED;
+    }
+
+    /**
+     * Returns whether the record passes the changed-field filter only because values could not be compared. Valid after
+     * {@link #end}.
+     */
+    public boolean isUncompared() {
+        return match == Match.UNCOMPARED;
     }
 
     /**

@@ -143,7 +143,8 @@ public record DiffQuery(
 
     /**
      * Returns a copy that counts the changed records instead of listing them. Each page has its own totals; add them
-     * with {@link DiffTotals#plus}.
+     * with {@link DiffTotals#plus}. The totals are net effects of whole records, so they include the changes that a
+     * filter on kind, author or changed field does not match. {@link ActivityQuery} selects single changes.
      *
      * @param fields the comma-separated fields to sum at the start and at the end of the period; empty for none
      */

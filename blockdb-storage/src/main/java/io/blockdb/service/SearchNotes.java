@@ -1,5 +1,6 @@
 package io.blockdb.service;
 
+import io.blockdb.db.DiffQuery;
 import io.blockdb.db.find.JointAuthors;
 import java.util.List;
 import java.util.stream.Stream;
@@ -14,6 +15,20 @@ import java.util.stream.Stream;
  * @param warnings what could not be searched, so that an empty result is not mistaken for an absence of changes
  */
 public record SearchNotes(List<String> authors, String searched, List<String> warnings) {
+    /**
+     * Describes what the counts and sums of a diff cover, if a filter selects single changes. Otherwise returns the
+     * empty string.
+     */
+    public static String scopeOfTotals(DiffQuery query) {
+        boolean byAuthor = !query.authors().isEmpty();
+        return byAuthor || !query.kinds().isEmpty() || !query.changedField().isEmpty() ? netEffect(byAuthor) : "";
+    }
+
+    /** Returns the words for totals that may include changes which the filters do not match. */
+    public static String netEffect(boolean filtersByAuthor) {
+        return "net effect of " + (filtersByAuthor ? "all authors' changes" : "matching and other changes");
+    }
+
     /** Returns a copy with more warnings appended, without duplicates. */
     public SearchNotes with(List<String> more) {
         return new SearchNotes(

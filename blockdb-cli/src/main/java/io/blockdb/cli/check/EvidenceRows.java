@@ -8,6 +8,7 @@ import io.blockdb.cli.output.TableRows;
 import io.blockdb.db.DiffTotals;
 import io.blockdb.evidence.Answer;
 import io.blockdb.evidence.AnswerRow;
+import io.blockdb.evidence.AnswerSummary;
 import io.blockdb.evidence.Evidence;
 import io.blockdb.evidence.EvidenceQuestion;
 import io.blockdb.evidence.EvidenceSelection;
@@ -24,11 +25,14 @@ import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Formats a verified evidence file as table rows and as report text. */
 public record EvidenceRows(Evidence evidence) {
+    private static final int KEYS_NAMED_MAX = 10;
+
     private static final List<Column> COLUMNS = List.of(
             Column.bytes("key", "KEY"),
             Column.number("sequence_number", "SEQUENCE"),
@@ -140,14 +144,24 @@ public record EvidenceRows(Evidence evidence) {
 
     private List<String> describe(Answer answer) throws IOException {
         List<AnswerRow> rows = AnswerRow.of(answer);
+        AnswerSummary summary = new AnswerSummary(answer);
         List<String> lines = new ArrayList<>(List.of("Question:  " + QuestionOptions.written(answer.question())));
         lines.add("Blocks:    " + (hasPeriod() ? "after " + answer.cut(Answer.Period::start) + ", " : "") + "up to "
                 + answer.cut(Answer.Period::end));
         try {
             DiffTotals totals = AnswerRow.totals(rows, answer.question().sum());
-            totals.sums().forEach(sum -> lines.add("Sum:       " + describe(sum, totals.currencies())));
+            String remarks =
+                    summary.sumRemarks().stream().map(remark -> "; " + remark).collect(Collectors.joining());
+            totals.sums().forEach(sum -> lines.add("Sum:       " + describe(sum, totals.currencies()) + remarks));
         } catch (IllegalArgumentException e) {
             lines.add("Sum:       not computed: " + Text.printable(String.valueOf(e.getMessage())));
+        }
+        if (summary.sumsOtherChanges()) {
+            lines.add("Changes:   each record has all its changes in the period: --question log lists only those that"
+                    + " match");
+        }
+        if (!summary.uncompared().isEmpty()) {
+            lines.add("Field:     " + uncompared(summary));
         }
         if (!hasPeriod()
                 && answer.question().to() != null
@@ -159,6 +173,20 @@ public record EvidenceRows(Evidence evidence) {
             lines.add("Condition: it skips erased values, and values of other types");
         }
         return lines;
+    }
+
+    /** Explains why the filter on the changed field could not compare some rows, and names their first keys. */
+    public static String uncompared(AnswerSummary summary) {
+        List<String> keys = summary.uncompared().stream()
+                .map(row -> "'" + Text.shown(row.key()) + "'")
+                .distinct()
+                .toList();
+        return summary.uncomparedCount() + " could not be compared, because a value is erased, above 128 KiB or not a"
+                + " valid JSON object. The field may be unchanged in "
+                + String.join(", ", keys.subList(0, Math.min(keys.size(), KEYS_NAMED_MAX)))
+                + (keys.size() > KEYS_NAMED_MAX
+                        ? " and " + CountFormat.format(keys.size() - KEYS_NAMED_MAX, "more record")
+                        : "");
     }
 
     private String describe(DiffTotals.Sum sum, List<String> currencies) {

@@ -12,6 +12,7 @@ import io.blockdb.db.RecordChange.Event;
 import io.blockdb.db.RecordChange.Kind;
 import io.blockdb.db.RecordChange.Value;
 import io.blockdb.db.TotalsBuilder;
+import io.blockdb.service.SearchNotes;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import java.io.IOException;
@@ -56,6 +57,9 @@ final class DiffPrinter {
      */
     private final @Nullable Rows rows;
 
+    /** Whether a listed record has several events, of which one may not match the filters. */
+    private boolean listsOtherChanges;
+
     /**
      * Creates a printer for one diff.
      *
@@ -98,6 +102,7 @@ final class DiffPrinter {
     void add(RecordChange change, Map<String, String> names, LongFunction<@Nullable Value> otherValues)
             throws IOException {
         listedTotals.add(change);
+        listsOtherChanges |= change.eventCount() > 1 && !matchesAllEvents(change);
         if (csv != null) {
             csv.add(List.of(), change, names);
         } else if (rows != null) {
@@ -115,6 +120,14 @@ final class DiffPrinter {
         } else if (query.output() != DiffQuery.Content.TOTALS) {
             formatter.print(change.kind() + " " + Text.shown(change.key()), change, names, otherValues);
         }
+    }
+
+    /** Returns whether all events of a record are known to match. Only the filter on kinds is evaluated here. */
+    private boolean matchesAllEvents(RecordChange change) {
+        long ofKinds = change.events().stream()
+                .filter(event -> query.wants(event.kind()))
+                .count();
+        return query.authors().isEmpty() && query.changedField().isEmpty() && ofKinds == change.eventCount();
     }
 
     private Object events(RecordChange change, Map<String, String> names) {
@@ -156,6 +169,10 @@ final class DiffPrinter {
                 .filter(kind -> totals.count(kind) > 0)
                 .map(kind -> CountFormat.format(totals.count(kind)) + " " + kind)
                 .collect(Collectors.joining(", "));
+        // The server's totals do not say how many events their records have.
+        boolean mayHaveOtherChanges =
+                query.output() == DiffQuery.Content.TOTALS ? !counts.isEmpty() : listsOtherChanges;
+        String scope = mayHaveOtherChanges ? SearchNotes.scopeOfTotals(query) : "";
         if (csv != null) {
             csv.end();
         } else if (rows != null) {
@@ -178,10 +195,15 @@ final class DiffPrinter {
                                 + sum.after().subtract(sum.before()).toPlainString()
                                 + (sum.unreadable() == 0
                                         ? ""
-                                        : "; without " + CountFormat.format(sum.unreadable(), "unreadable value")));
+                                        : "; without " + CountFormat.format(sum.unreadable(), "unreadable value"))
+                                + (scope.isEmpty() ? "" : "; " + scope));
             }
         }
         session.out().flush();
+        if (!scope.isEmpty()) {
+            session.messages()
+                    .note("each record counts with the " + scope + ". To list only the matching changes, use 'log'");
+        }
         if (totals.currencies().size() > 1) {
             session.messages()
                     .warning("the sums may mix the currencies " + Text.printable(String.join(", ", totals.currencies()))

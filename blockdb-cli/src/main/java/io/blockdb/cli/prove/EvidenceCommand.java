@@ -23,6 +23,7 @@ import io.blockdb.client.wire.CallException;
 import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.evidence.Answer;
 import io.blockdb.evidence.AnswerRow;
+import io.blockdb.evidence.AnswerSummary;
 import io.blockdb.evidence.Coverage;
 import io.blockdb.evidence.Evidence;
 import io.blockdb.evidence.EvidenceChecker;
@@ -74,6 +75,9 @@ import picocli.CommandLine.Parameters;
             "with --reference or --key-contains, and 'find' otherwise. The command prints the verdict that 'check'",
             "will report, and may write totals to the ledger for the proof.",
             "",
+            "A diff counts and sums the net effect on each record, including other authors' changes. For what one user",
+            "did, add --question log to --author.",
+            "",
             "The completeness proof of a proved table discloses the keys of some other records. The command lists",
             "those keys.",
             "",
@@ -82,6 +86,7 @@ import picocli.CommandLine.Parameters;
             "Examples:",
             "  blockdb-cli evidence --table payments --from 2026-03-31 --sum total --output late.html",
             "  blockdb-cli evidence --table payments --where 'total > 900' --output large.html",
+            "  blockdb-cli evidence --table payments --question log --author ann --output ann.html",
             "  blockdb-cli evidence invoice-17 --output invoice-17.html",
             "  blockdb-cli evidence --table payments --prefix 2026-03/ --output march.html"
         })
@@ -144,7 +149,10 @@ public final class EvidenceCommand extends BaseCommand {
                     + " complete histories even for a period.")
     private @Nullable Integer format;
 
-    @Option(names = "--yes", description = "With --format 2: do not prompt before including unchanged records.")
+    @Option(
+            names = "--yes",
+            description = "Do not prompt before including unchanged records (--format 2) or uncompared ones"
+                    + " (--changed-field).")
     private boolean yes;
 
     @Option(
@@ -233,16 +241,34 @@ public final class EvidenceCommand extends BaseCommand {
             messages().warning(found + ", so it is made again without the proof of completeness: upgrade all servers");
             return writeAnswer(question, false);
         }
-        if (!allowEmpty
-                && AnswerRow.of(Objects.requireNonNull(evidence.answer())).isEmpty()) {
+        Answer answer = Objects.requireNonNull(evidence.answer());
+        if (!allowEmpty && AnswerRow.of(answer).isEmpty()) {
             messages().notes(source.reading(db -> notes(db, question)));
             messages()
                     .note("the query matched no records, so no file was written. For evidence of an empty result,"
                             + " add --allow-empty");
             return ExitCode.NO;
         }
+        if (!mayDiscloseUncompared(new AnswerSummary(answer))) {
+            messages().note("no file was written");
+            return ExitCode.NO;
+        }
         save(bytes, evidence);
         return ExitCode.DONE;
+    }
+
+    /** Warns of records that are in the file although their field may be unchanged, and asks a user at a terminal. */
+    private boolean mayDiscloseUncompared(AnswerSummary summary) throws IOException {
+        if (summary.uncompared().isEmpty()) {
+            return true;
+        }
+        String warning = EvidenceRows.uncompared(summary) + ". The file discloses their values too. To leave them out,"
+                + " narrow the question, for example with --where";
+        if (!yes && Confirmation.canAsk(session())) {
+            return Confirmation.askOrContinue(session(), List.of(warning), "Save the file with these records?");
+        }
+        messages().warning(warning);
+        return true;
     }
 
     /**

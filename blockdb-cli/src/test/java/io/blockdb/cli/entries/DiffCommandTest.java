@@ -125,7 +125,7 @@ class DiffCommandTest {
                     """,
                     run(diff + "--to 2025-04-30 --where n>5 --keys-only -o csv").out());
             assertEquals(
-                    "2 changed, 1 deleted\nsum(n): 3 before, 102 after, difference 99\n",
+                    "2 changed, 1 deleted\nsum(n): 3 before, 102 after, difference 99; net effect of all authors' changes\n",
                     run(diff + "--author bob --sum n").out());
             assertEquals(
                     "1 added\n",

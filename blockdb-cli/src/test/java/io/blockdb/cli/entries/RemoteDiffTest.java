@@ -93,7 +93,7 @@ class RemoteDiffTest {
                 "true")))) {
             String url = "http://127.0.0.1:" + server.port();
             String audited =
-                    run(Role.AUDITOR, url, "diff -t books --author WRITER").done();
+                    run(Role.AUDITOR, url, "diff -t books --author WRITER").out();
             assertTrue(audited.contains(" by WRITER (") && audited.contains("+(withheld)"), audited);
             assertTrue(run(Role.AUDITOR, url, "log --author WRITER").out().contains("+(withheld)"));
             assertTrue(run(Role.AUDITOR, url, "log --where n=2").err().contains("requires the role reader"));

@@ -161,7 +161,8 @@ final class EvidenceQuestionTest {
 
         for (String filter : List.of(" --author ann", " --reference T-1", " --where total>900", " --prefix k2")) {
             evidence(0, from + filter);
-            assertSays("Signed: .*1 changed \\(filtered.*1 of 2 writes", check(0, asked + from + filter));
+            String result = filter.contains("--reference") ? "1 changed; expiries are not listed" : "1 changed";
+            assertSays("Signed: .*" + result + " \\(filtered.*1 of 2 writes", check(0, asked + from + filter));
             assertSays("Complete must be proved, but is signed", check(1, "--require genuine,complete"));
             assertFalse(decoded().contains("secret"));
         }

@@ -9,6 +9,7 @@ import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.DiffResult;
 import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.SearchNotes;
 import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import io.blockdb.v1.ChangeEvent;
@@ -131,7 +132,7 @@ record DiffMethod(RequestLimits requests) {
                 remaining--;
             }
             if (query.output() == DiffQuery.Content.TOTALS && query.position() == null) {
-                response.addAllCurrencies(totals.currencies());
+                response.addAllCurrencies(totals.currencies()).setTotalsScope(SearchNotes.scopeOfTotals(query));
                 List.of(RecordChange.Kind.values())
                         .forEach(kind -> response.putCounts(kind.toString(), totals.count(kind)));
                 totals.sums()

@@ -216,6 +216,7 @@ abstract class GrpcContract extends GrpcTablesContract {
         assertEquals(ChangeKind.CHANGE_KIND_ADDED, changes.get(5).getKind());
         assertEquals(5, totals.getCountsOrThrow("changed"));
         assertEquals("2.5", totals.getSums(0).getAfter());
+        assertEquals("net effect of matching and other changes", totals.getTotalsScope());
         DiffResponse otherField = client.call(diff.clone().setChangedField("m"), DiffResponse.parser());
         assertEquals(0, otherField.getCountsOrThrow("changed"));
         assertEquals(

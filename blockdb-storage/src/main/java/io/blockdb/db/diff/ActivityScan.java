@@ -11,6 +11,7 @@ import io.blockdb.db.DiffQuery;
 import io.blockdb.db.RecordChange;
 import io.blockdb.db.RecordChange.Kind;
 import io.blockdb.db.find.ChangedField;
+import io.blockdb.db.find.ChangedField.Match;
 import io.blockdb.db.find.JointAuthors;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.IndexValue;
@@ -104,7 +105,7 @@ public final class ActivityScan {
      *
      * @param remaining the number of the period's oldest entries that are still unread. Newer entries were on earlier
      *     pages
-     * @param warned receives the warnings of {@link JointAuthors}
+     * @param warned receives the warnings of {@link JointAuthors} and {@link ChangedField}
      */
     public ActivityPage run(Bound from, Bound to, long remaining, Consumer<String> warned) throws IOException {
         view.checkComplete();
@@ -191,13 +192,16 @@ public final class ActivityScan {
         Indexed after = isPut ? newest(table, key, sequence + 1) : null;
         kind = isPut && before != null ? Kind.CHANGED : kind;
         ChangeFilter filter = leaf.author().equals(excludedAuthor) ? conditionsForExcluded : conditions;
-        if (isWanted(kind)
-                && changesField(kind, before, after)
+        Match match = isWanted(kind) ? compareField(kind, before, after) : Match.UNCHANGED;
+        if (match != Match.UNCHANGED
                 && (query.where().isBlank() || matches(filter, after) || matches(filter, before))) {
             RecordChange.Event event = new RecordChange.Event(kind, subject, block.timestamp(), leaf.author());
             RecordChange change = new RecordChange(
                     key, kind, value(before), value(after), null, List.of(event), 1, base == null ? -1 : base.sequence);
             add(new ActivityPage.Row(block.ledgerId().toString(), sequence, table, change, reason));
+            if (match == Match.UNCOMPARED && !leaf.author().equals(excludedAuthor)) {
+                warnings.add(ChangedField.UNCOMPARED_WARNING);
+            }
         }
     }
 
@@ -231,14 +235,14 @@ public final class ActivityScan {
         }
     }
 
-    private boolean changesField(Kind kind, @Nullable Indexed before, @Nullable Indexed after) throws IOException {
+    private Match compareField(Kind kind, @Nullable Indexed before, @Nullable Indexed after) throws IOException {
         if (field == null) {
-            return true;
+            return Match.CHANGED;
         }
         if (before == null || kind == Kind.ERASED || !isAmong(query.readable(), before.table)) {
-            return false;
+            return Match.UNCHANGED;
         }
-        return after == null ? field.isIn(toCompare(before)) : field.differs(toCompare(before), toCompare(after));
+        return after == null ? field.ofRemoval(toCompare(before)) : field.ofUpdate(toCompare(before), toCompare(after));
     }
 
     private byte @Nullable [] toCompare(Indexed revision) throws IOException {

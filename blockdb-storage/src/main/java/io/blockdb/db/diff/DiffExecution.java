@@ -262,6 +262,10 @@ public final class DiffExecution {
         extraWork += WORK_OF_LOOKUP;
         if (conditions.end(change)) {
             add(key, change);
+            // Evidence files and verified diffs ask only for keys. Released servers refuse the former on any warning.
+            if (change.isUncompared() && query.output() != DiffQuery.Content.KEYS) {
+                warnings.accept(ChangedField.UNCOMPARED_WARNING);
+            }
         }
         String warning = change.warning();
         if (warning != null) {

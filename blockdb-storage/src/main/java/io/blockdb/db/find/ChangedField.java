@@ -20,12 +20,24 @@ public final class ChangedField {
     /** The maximum length of a value that is compared, in bytes. A longer value counts as changed. */
     public static final int VALUE_BYTES_MAX = 128 << 10;
 
+    /** The warning for a diff or activity log that includes a change of {@link Match#UNCOMPARED}. */
+    public static final String UNCOMPARED_WARNING = "The result includes changes that could not be compared, because"
+            + " a value is erased, above 128 KiB or not a valid JSON object. The field may be unchanged in these.";
+
     private static final byte BYTE_ORDER_MARK = (byte) 0xEF;
 
     private final Field field;
 
     /** A JSON string, number, boolean or null. Numbers are compared as they are written, so 1.0 differs from 1. */
     private record Scalar(JsonToken type, String text) {}
+
+    /** The result of comparing the field before and after a change, from the weakest match to the strongest. */
+    public enum Match {
+        UNCHANGED,
+        /** A value cannot be compared, so the field may have changed. The filter selects such a change. */
+        UNCOMPARED,
+        CHANGED
+    }
 
     private ChangedField(Field field) {
         this.field = field;
@@ -57,22 +69,38 @@ public final class ChangedField {
                 .collect(Collectors.joining(".", "", " is not empty"));
     }
 
-    /**
-     * Returns whether the field may differ between two values. Null stands for an unreadable value, and always differs.
-     */
-    public boolean differs(byte @Nullable [] before, byte @Nullable [] after) {
-        List<Object> first = contents(before);
-        return first == null || !first.equals(contents(after));
+    /** Compares the field in the old and the new value of an update. Null stands for an unreadable value. */
+    public Match ofUpdate(byte @Nullable [] before, byte @Nullable [] after) {
+        Object first = treeOf(before);
+        Object second = first == null ? null : treeOf(after);
+        if (first == null || second == null) {
+            return Match.UNCOMPARED;
+        }
+        return occurrences(first).equals(occurrences(second)) ? Match.UNCHANGED : Match.CHANGED;
     }
 
-    /** Returns whether a value may contain the field. Null stands for an unreadable value, which may. */
-    public boolean isIn(byte @Nullable [] value) {
-        List<Object> found = contents(value);
-        return found == null || !found.isEmpty();
+    /** Determines whether a deleted or expired value had the field. Null stands for an unreadable value. */
+    public Match ofRemoval(byte @Nullable [] value) {
+        Object tree = treeOf(value);
+        if (tree == null) {
+            return Match.UNCOMPARED;
+        }
+        return occurrences(tree).isEmpty() ? Match.UNCHANGED : Match.CHANGED;
     }
 
-    /** Returns every occurrence of the field in a value, or null if the value is unreadable, too long or malformed. */
-    private @Nullable List<Object> contents(byte @Nullable [] value) {
+    /** Returns whether the fields of a value can be compared. Null stands for an unreadable value. */
+    public static boolean isComparable(byte @Nullable [] value) {
+        return treeOf(value) != null;
+    }
+
+    private List<Object> occurrences(Object tree) {
+        List<Object> found = new ArrayList<>();
+        collect(tree, 0, found);
+        return found;
+    }
+
+    /** Parses a value, or returns null if it is unreadable, too long or malformed. Plain text has no fields. */
+    private static @Nullable Object treeOf(byte @Nullable [] value) {
         if (value == null || value.length > VALUE_BYTES_MAX) {
             return null;
         }
@@ -80,13 +108,12 @@ public final class ChangedField {
         if (first != '{') {
             // A query can also find fields in a value that begins with an array or a byte order mark. The field's
             // content in such a value is therefore reported as unknown (null), not as absent.
-            return first == '[' || first == BYTE_ORDER_MARK ? null : List.of();
+            return first == '[' || first == BYTE_ORDER_MARK ? null : Map.of();
         }
         try (JsonParser in = FieldReader.parser(value)) {
             in.nextToken();
-            List<Object> found = new ArrayList<>();
-            collect(tree(in), 0, found);
-            return in.nextToken() == null ? found : null;
+            Object tree = tree(in);
+            return in.nextToken() == null ? tree : null;
         } catch (IOException e) {
             return null; // The value is not JSON, or has a duplicate field.
         }

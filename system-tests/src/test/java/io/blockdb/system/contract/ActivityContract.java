@@ -12,6 +12,7 @@ import io.blockdb.db.DiffQuery;
 import io.blockdb.db.Operation;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.db.find.ChangedField;
 import io.blockdb.service.ActivityRequest;
 import io.blockdb.service.ActivityResult;
 import io.blockdb.service.Bookkeeping;
@@ -217,5 +218,20 @@ public abstract class ActivityContract extends OldQueueContract {
                         "Defined table " + table + " as versioned and not erasable"),
                 rules.stream().map(ActivityEntry::description).toList());
         assertEquals(author().id(), rules.get(0).author().principal());
+    }
+
+    @Test
+    void aChangedFieldWarnsOfValuesThatItCannotCompare() throws IOException {
+        TableName table = filled();
+        write(new WriteBatch().put(table, bytes(key(1)), bytes("{\"n\":")));
+        DiffQuery query = DiffQuery.of(table).changedField("n");
+        StoreSnapshot now = read(ReadPoint.NOW);
+        List<String> warning = List.of(ChangedField.UNCOMPARED_WARNING);
+        assertEquals(warning, now.diff(null, query).notes().warnings());
+        assertEquals(warning, now.diff(null, query.totals("")).notes().warnings());
+        ActivityRequest log = new ActivityRequest(null, ReadPoint.NOW, ActivityQuery.of(table, query), null);
+        assertEquals(warning, now.activity(log, id -> true).notes().warnings());
+        // A released server would refuse the evidence file.
+        assertEquals(List.of(), now.diff(null, query.keysOnly()).notes().warnings());
     }
 }

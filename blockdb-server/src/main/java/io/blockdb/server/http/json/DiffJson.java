@@ -35,7 +35,7 @@ public record DiffJson(JsonGenerator json, Map<String, String> names, JsonByteEn
             SearchResultJson.gaps(json, result.page().totals().gaps());
         }
         if (query.output() == DiffQuery.Content.TOTALS) {
-            totals(result.page().totals());
+            totals(result.page().totals(), SearchNotes.scopeOfTotals(query));
         }
     }
 
@@ -59,7 +59,10 @@ public record DiffJson(JsonGenerator json, Map<String, String> names, JsonByteEn
         json.writeEndObject();
     }
 
-    private void totals(DiffTotals totals) throws IOException {
+    private void totals(DiffTotals totals, String scope) throws IOException {
+        if (!scope.isEmpty()) {
+            json.writeStringField("totals_scope", scope);
+        }
         json.writeObjectFieldStart("totals");
         for (RecordChange.Kind kind : RecordChange.Kind.values()) {
             json.writeNumberField(kind.toString(), totals.count(kind));

@@ -196,11 +196,13 @@ async function sumsView(changes, field) {
  * @param {Page} page
  * @param {() => Promise<Change[]>} all
  * @param {import("./marks.js").Check} [check] the proof status of the whole list. Default: asserted by the server
+ * @param {unknown} [remark] says what the sums cover
  */
 export function changeTotals(
   page,
   all,
   check = serversWord(page, "The browser has added up rows without their proofs."),
+  remark = nothing,
 ) {
   const field = page.params.get("sum");
   if (!field) {
@@ -225,5 +227,6 @@ export function changeTotals(
   return () => html`<section class="card totals" aria-labelledby="totals" aria-busy=${!sums}>
     <div class="row"><h2 id="totals">Sum of ${stored(labelOf(field))}</h2>${check.mark()}</div>
     ${sums?.length ? sums : html`<p class="soft">${sums ? "There is nothing to add up." : "Adding up the whole list…"}</p>`}
+    ${sums?.length ? remark : nothing}
   </section>`;
 }

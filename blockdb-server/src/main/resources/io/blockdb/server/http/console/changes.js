@@ -3,6 +3,7 @@
 import { changeTotals, csvButton } from "./change-export.js";
 import { ChangeList } from "./change-list.js";
 import { changeSearch, emptyView, questionOf, warningsView } from "./change-search.js";
+import { netEffect } from "./client/verifier/summary.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { address, recordAddress } from "./page.js";
 import { action, notice, selectField, stored } from "./parts.js";
@@ -44,6 +45,40 @@ async function authorField(page, author) {
     : searchField("By the user with the id", "author", author);
 }
 
+/**
+ * Returns the address of the Activity page with this page's search. That page has no key prefix, so it searches for the
+ * text anywhere in the key.
+ * @param {URLSearchParams} params
+ * @param {string} table
+ */
+function activityAddress(params, table) {
+  const { author, prefix } = questionOf(params);
+  const kept = [...params].filter(([name]) => !["table", "author", "for", "prefix", "complete"].includes(name));
+  const replaced = Object.entries({ table, author, part: prefix }).flatMap(([name, text]) =>
+    text ? [[name, text]] : [],
+  );
+  return address("activity", new URLSearchParams([...replaced, ...kept]));
+}
+
+/**
+ * Renders the remarks for the sums and for the list if a filter selects single changes. Both then also cover the other
+ * changes of the listed records.
+ * @param {URLSearchParams} params
+ * @param {string} table
+ */
+function scopeViews(params, table) {
+  const { author, kinds, changedField } = questionOf(params);
+  if (!(author || kinds || changedField)) {
+    return { ofSums: nothing, ofList: nothing };
+  }
+  const link = html`<a href=${activityAddress(params, table)}>${author ? "Show only what this user did" : "Show only the matching changes"}</a>`;
+  return {
+    ofSums: notice("info", `These sums are the ${netEffect(!!author)} to the listed records.`),
+    // The Activity page lists no expiries.
+    ofList: html`<p class="soft">Each record has all its changes in the period. ${params.get("kind") === "expired" ? nothing : link}</p>`,
+  };
+}
+
 /** @type {import("./page.js").Open} */
 export async function open(page) {
   const { params, user } = page;
@@ -75,15 +110,17 @@ export async function open(page) {
   if (typeof list === "string") {
     return () => html`${top(null)}${notice("bad", list)}`;
   }
-  const addUp = () => changeTotals(page, list.all, list.more ? undefined : list.check);
+  const scope = scopeViews(params, name);
+  const addUp = () => changeTotals(page, list.all, list.more ? undefined : list.check, scope.ofSums);
   let totals = addUp();
   const showMore = async () => {
     await list.showMore();
     totals = list.more ? totals : addUp();
   };
   let total = 0;
-  if (list.more) {
-    // Count the changes in the background. A failure is ignored, because the list is useful without its total.
+  if (list.more || list.question.changedField) {
+    // Count the changes in the background. A failure is ignored, because the list is useful without its total. Unlike a
+    // verified list, the count also warns of values that could not be compared.
     page.db.diffTotals({ ...list.question, signal: page.signal }).then(
       ({ added, changed, deleted, expired, erased, warnings = [] }) => {
         list.warn(warnings);
@@ -111,6 +148,7 @@ export async function open(page) {
           ${provable && !complete ? proving : nothing}${list.rows.length > 0 ? csvButton(page, list.all, `${name}-changes`) : nothing}
         </div>
       </div>
+      ${list.rows.length > 0 ? scope.ofList : nothing}
       ${list.more || list.rows.some(({ change }) => change.eventCount > 1) ? everyStep() : nothing}
       ${
         list.rows.length > 0

@@ -16,6 +16,9 @@ import { counted } from "./text.js";
 
 const PAGES = { diff: "changes", log: "activity", find: "records" };
 
+const UNCOMPARED =
+  "If a value is erased, above 128 KiB or not a valid JSON object, the file discloses its record, although the field may be unchanged.";
+
 /**
  * @param {Selection} selection
  * @param {string} file
@@ -59,6 +62,7 @@ function offerUnchecked(page, selection) {
         Browsers cannot check proofs on a page loaded over plain HTTP. The saved file checks itself when you open it. To be sure, give it
         to <code>check.html</code> with the owner’s key.
       </p>
+      ${selection.changedField ? notice("warn", UNCOMPARED) : nothing}
       ${
         key || prefix || question
           ? html`<p>In a proved table, the proof that nothing is missing can show the keys of other records.</p>
@@ -75,14 +79,19 @@ const TONES = /** @type {const} */ ({ tick: "good", signed: "info", old: "info",
 
 /**
  * Fetches an evidence file, verifies it against the client's public keys and checkpoints, and offers it for download.
- * The dialog first shows the verdict, and any keys of other records that the file reveals. The client rejects a file in
- * which it finds entries of other records.
+ * The dialog first shows the verdict, any records that the changed-field filter could not compare, and any keys of
+ * other records that the file reveals. The client rejects a file in which it finds entries of other records.
  * @param {Page} page
  * @param {Selection} selection
  */
 async function offer(page, selection) {
   const { receipts, pinned } = await page.trust();
-  const { html: file, verdict, revealedKeys } = await receipts.evidenceFile({ ...selection, signal: page.signal });
+  const {
+    html: file,
+    verdict,
+    revealedKeys,
+    uncomparedKeys,
+  } = await receipts.evidenceFile({ ...selection, signal: page.signal });
   const { mark, headline, claims } = verdict;
   const withoutProof = () => {
     page.closeDialog();
@@ -97,12 +106,17 @@ async function offer(page, selection) {
     <ul class="revealed">
       ${revealedKeys.map(({ key, whole }) => html`<li><code>${stored(key)}${whole ? "" : "…"}</code></li>`)}
     </ul>`;
+  const uncompared = html`<h3>This file has records that could not be compared</h3>
+    ${notice("warn", UNCOMPARED)}
+    <ul class="revealed">
+      ${uncomparedKeys.map((key) => html`<li><code>${stored(key)}</code></li>`)}
+    </ul>`;
   page.dialog(
     "The file will get this verdict",
     html`${notice(mark === "tick" && !pinned ? "info" : TONES[mark], html`<strong>${stored(headline.replace(/^✓ /, ""), 2000)}</strong>`)}
       ${facts(CLAIMS.map(([id, name]) => [name, html`<strong>${claims[id].word}</strong><p>${stored(claims[id].text, 2000)}</p>`]))}
       ${pinned ? nothing : html`<p class="soft">This check has used the server’s key, because you have pinned none.</p>`}
-      ${reveals ? revealed : nothing}
+      ${uncomparedKeys.length > 0 ? uncompared : nothing} ${reveals ? revealed : nothing}
       <p class="row">
         ${choice(page, selection, reveals ? "Save with the proof" : "Save the file", () => file)}
         ${reveals ? html`<button type="button" @click=${withoutProof}>Leave out the proof</button>` : nothing}

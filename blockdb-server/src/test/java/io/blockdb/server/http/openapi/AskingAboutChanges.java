@@ -2,6 +2,7 @@ package io.blockdb.server.http.openapi;
 
 import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.blockdb.base.TimeText;
 import io.blockdb.server.http.fixtures.RunningServer.Answer;
@@ -24,6 +25,12 @@ record AskingAboutChanges(Asking asking) {
                 .expect(200);
         asking.request("put").body(put.replace("1", "true")).expect(201);
         asking.request("diff").with("table", "books").with("where", "n > 0").expect(200);
+        Answer totals = asking.request("diff")
+                .with("table", "books")
+                .with("kind", "changed")
+                .with("sum", "n")
+                .expect(200);
+        assertEquals("net effect of matching and other changes", totals.field("totals_scope"));
         asking.request("activity").with("where", "n > 0").with("limit", 2).expect(200);
         asking.request("createTable")
                 .body("{\"name\":\"shop_position\",\"policy\":\"versioned\"}")

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The report that {@code erase} prints: where the erasure is recorded in the ledger, and where copies of the value may
+ * The report of the erase command: where the erasure is recorded in the ledger, and where copies of the value may
  * remain.
  *
  * @param purged the files that {@code --purge-copies} has deleted

@@ -44,6 +44,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -223,11 +224,13 @@ public final class VerifyCommand extends SentenceCommand {
 
     /** Rejects a successful verification of a table or key that does not exist. Older servers do not check this. */
     private void requireSelection(VerifyScope scope, VerifyReport report) throws IOException {
-        String missing = scope.table() == null || !report.valid() || report.entries() > 0
-                ? null
-                : database().reading(db -> VerifySelection.missing(scope, report, db::now));
-        if (missing != null) {
-            throw nothingVerified(scope, missing);
+        if (scope.table() == null || !report.valid() || report.entries() > 0) {
+            return;
+        }
+        Optional<String> missing =
+                database().reading(db -> Optional.ofNullable(VerifySelection.missing(scope, report, db::now)));
+        if (missing.isPresent()) {
+            throw nothingVerified(scope, missing.get());
         }
     }
 

@@ -13,11 +13,13 @@ final class FeedMemoryBudget {
     private final MemoryBudget.Account memory;
     private final AtomicLong reserved = new AtomicLong();
 
+    /** The part of {@link #reserved} that was granted although the server-wide budget had no room for it. */
+    private final AtomicLong uncharged = new AtomicLong();
+
     /**
      * Creates a budget of {@code max} bytes.
      *
-     * @param memory the account through which reservations are also charged to the server-wide budget, except those
-     *     that are forced
+     * @param memory the account through which reservations are also charged to the server-wide budget
      */
     FeedMemoryBudget(long max, MemoryBudget.Account memory) {
         this.max = max;
@@ -30,7 +32,11 @@ final class FeedMemoryBudget {
      */
     boolean tryAcquire(int bytes) {
         long before = reserved.getAndAdd(bytes);
-        if ((before + bytes <= max && memory.tryTake(bytes)) || before == 0) {
+        if (before == 0) {
+            chargeIfPossible(bytes);
+            return true;
+        }
+        if (before + bytes <= max && memory.tryTake(bytes)) {
             return true;
         }
         reserved.addAndGet(-bytes);
@@ -40,12 +46,20 @@ final class FeedMemoryBudget {
     /** Reserves bytes even if that exceeds the budget. Use this only for small amounts. */
     void forceAcquire(int bytes) {
         reserved.addAndGet(bytes);
+        chargeIfPossible(bytes);
     }
 
-    /** Returns reserved bytes to this budget and to the server-wide one. */
+    private void chargeIfPossible(int bytes) {
+        if (!memory.tryTake(bytes)) {
+            uncharged.addAndGet(bytes);
+        }
+    }
+
+    /** Returns reserved bytes to this budget and to the server-wide one as far as it was charged. */
     void release(long bytes) {
         reserved.addAndGet(-bytes);
-        memory.give(bytes);
+        long neverCharged = Math.min(bytes, uncharged.getAndUpdate(now -> Math.max(0, now - bytes)));
+        memory.give(bytes - neverCharged);
     }
 
     /** Returns whether more than half of the budget is reserved. */

@@ -68,6 +68,7 @@ final class JoiningReplica implements LifecycleRunner.Replica {
     public void replayFormerLog() throws IOException {
         FormerLog log = formerLog;
         if (log != null) {
+            replica.engine().abandonCopy();
             log.replay(replica.engine());
         }
     }
@@ -75,6 +76,7 @@ final class JoiningReplica implements LifecycleRunner.Replica {
     @Override
     public void initializeLedger() throws IOException {
         replica.clocks.requireTimeOfFounders();
+        replica.engine().abandonCopy();
         host.config.founderCheck().run(shard, replica.openDatabase());
         initializer.initializeLedger(replica);
         recordLoss();

@@ -82,7 +82,12 @@ public final class BlockDb implements AutoCloseable {
         this.components = components;
         this.totals = new TotalsChecker(components.state, TotalsRecorder.STEPS_PER_CALL);
         this.engine = new Engine(
-                components.state, components.appender, components.totals, components.packer, () -> ifOpen().signing);
+                components.state,
+                components.appender,
+                components.copy,
+                components.totals,
+                components.packer,
+                () -> ifOpen().signing);
         this.transactions = new Transactions(
                 this::currentSnapshot, components.state.catalog(), components.writePath, components.state.timings());
         this.shard = new ShardLedger(components.state, components.views, components.writePath, components.fieldIndexes);
@@ -121,7 +126,7 @@ public final class BlockDb implements AutoCloseable {
      * @throws IOException in the same cases as {@link #open}
      */
     public static BlockDb openMember(Path directory, Options options, Replication replication) throws IOException {
-        return new BlockDb(Components.open(directory, options, BlockDb::recover, appender -> replication));
+        return new BlockDb(Components.open(directory, options, BlockDb::recoverMember, appender -> replication));
     }
 
     /**
@@ -131,17 +136,25 @@ public final class BlockDb implements AutoCloseable {
      * @throws IOException in the same cases as {@link #open}
      */
     public static BlockDb openMember(Path directory, Options options) throws IOException {
-        return new BlockDb(Components.open(directory, options, BlockDb::recover, appender -> null));
+        return new BlockDb(Components.open(directory, options, BlockDb::recoverMember, appender -> null));
     }
 
     private static DatabaseOpener.OpenResult recover(DataDirectory directory, Options options) throws IOException {
+        return opener(directory, options).open();
+    }
+
+    private static DatabaseOpener.OpenResult recoverMember(DataDirectory directory, Options options)
+            throws IOException {
+        return opener(directory, options).openMember();
+    }
+
+    private static DatabaseOpener opener(DataDirectory directory, Options options) {
         Resources resources = options.resources();
         return new DatabaseOpener(
-                        directory,
-                        options,
-                        resources == null ? null : resources.shared(),
-                        () -> OpeningCancelledException.throwIf(options.openingCancelled()))
-                .open();
+                directory,
+                options,
+                resources == null ? null : resources.shared(),
+                () -> OpeningCancelledException.throwIf(options.openingCancelled()));
     }
 
     // ---- Writing

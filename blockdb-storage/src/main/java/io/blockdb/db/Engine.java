@@ -14,6 +14,7 @@ import io.blockdb.db.rules.DeletedKeys;
 import io.blockdb.db.signing.SigningService;
 import io.blockdb.db.state.EntryCounter;
 import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.UnfinishedCopy;
 import io.blockdb.db.totals.TotalsRecorder;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.ledger.ErasedValues;
@@ -45,12 +46,14 @@ public final class Engine {
     private final EntryCounter counter;
     private final TotalsRecorder totals;
     private final BlockAppender appender;
+    private final UnfinishedCopy copy;
     private final SegmentPacker packer;
     private final Supplier<SigningService> signing;
 
     Engine(
             LedgerState state,
             BlockAppender appender,
+            UnfinishedCopy copy,
             TotalsRecorder totals,
             SegmentPacker packer,
             Supplier<SigningService> signing) {
@@ -58,6 +61,7 @@ public final class Engine {
         this.counter = new EntryCounter(state, EntryCounter.BYTES_PER_CALL);
         this.totals = totals;
         this.appender = appender;
+        this.copy = copy;
         this.packer = packer;
         this.signing = signing;
     }
@@ -161,7 +165,7 @@ public final class Engine {
      *
      * <p>Only salted values may be missing, because they can have been erased. {@link #publish} holds back such a block
      * until the entry that erases those values is published too. Append all blocks up to that entry before applying
-     * proposals.
+     * proposals. A restart ends that protection, so a member copies with {@link #appendCopied}.
      *
      * @throws CorruptionException if the block fails a check; nothing was changed
      * @throws io.blockdb.base.UnsupportedFormatException if the block raises the feature version beyond what this
@@ -172,6 +176,35 @@ public final class Engine {
      */
     public void appendVerified(LedgerBlock block) throws IOException {
         appender.appendVerified(block);
+    }
+
+    /**
+     * Appends a block as {@link #appendVerified} does, and publishes it. From the first block that lacks a value, the
+     * blocks stay invisible instead, even after a crash or restart. Call {@link #finishCopy} or {@link #abandonCopy}
+     * before applying proposals.
+     */
+    public void appendCopied(LedgerBlock block) throws IOException {
+        copy.beforeAppending(block);
+        appender.appendVerified(block);
+        state.publish(block.position());
+    }
+
+    /**
+     * Publishes the blocks that {@link #appendCopied} has held back, if each missing value has its erasure. After a
+     * restart, this reads those blocks once.
+     *
+     * @return the sequence of the first missing value that has no erasure, in which case nothing was published; or -1
+     */
+    public long finishCopy() throws IOException {
+        return copy.finish();
+    }
+
+    /**
+     * Publishes the blocks that {@link #appendCopied} has held back, if there are any, because no more blocks will be
+     * copied. A missing value without an erasure is then reported as corruption.
+     */
+    public void abandonCopy() throws IOException {
+        copy.abandon();
     }
 
     /**

@@ -272,7 +272,7 @@ public final class LedgerBlock {
     }
 
     /** Returns whether an entry has a value frame that is marked as erased. */
-    boolean isOverwritten(int index) {
+    public boolean isOverwritten(int index) {
         return isFramed(index) && ValueFrameFormat.isErased(frame, valueOffsets[index]);
     }
 

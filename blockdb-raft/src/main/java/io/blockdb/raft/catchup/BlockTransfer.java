@@ -131,7 +131,7 @@ public final class BlockTransfer {
      *
      * <p>The sender omits a value that is erased during the transfer, and the erasure's Raft entry may lie after the
      * returned position. The Raft entries in between could not be applied without the value, so the transfer is
-     * repeated until it includes the erasure.
+     * repeated until it includes the erasure. That also holds for a value that was omitted before a restart.
      *
      * @param others the members to fetch from if the source fails, for example at a corrupt block. The final blocks and
      *     the position still come from the source
@@ -140,15 +140,18 @@ public final class BlockTransfer {
     public static AppliedPoint fetch(
             MemberChannels channels, String source, Collection<String> others, Engine engine, long bytesPerSecond)
             throws IOException {
-        for (; ; ) {
-            long before = blocks(engine);
+        for (long missingBefore = -1; ; ) {
             AppliedPoint point = fetchOnce(channels, source, others, engine, bytesPerSecond);
-            if (engine.publishedBlocks() == blocks(engine)) {
+            long missing = engine.finishCopy();
+            if (missing < 0) {
                 return point;
             }
-            if (blocks(engine) == before) {
-                throw new IOException(source + " does not have the erasure of a value yet that this ledger lacks");
+            if (missing == missingBefore) {
+                throw new IOException("this ledger lacks the value of sequence " + missing + ", and " + source
+                        + " has no erasure of it yet. If this persists, the ledger is corrupt: stop this server, and"
+                        + " run 'blockdb-cli verify' on its data directory");
             }
+            missingBefore = missing;
         }
     }
 
@@ -220,8 +223,7 @@ public final class BlockTransfer {
 
     private static void append(Engine ledger, LedgerBlock block) throws IOException {
         if (block.header().height() == blocks(ledger)) {
-            ledger.appendVerified(block);
-            ledger.publish(block.position());
+            ledger.appendCopied(block);
         }
     }
 

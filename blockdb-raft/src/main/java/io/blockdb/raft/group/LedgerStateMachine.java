@@ -235,6 +235,10 @@ public final class LedgerStateMachine extends DurableStateMachine {
         super.initialize(server, groupId, storage);
         group = groupId;
         AppliedPoint point = load();
+        if (!awaitsBlocks) {
+            // No transfer will follow. An older release finishes a transfer without deleting the engine's marker.
+            engine.abandonCopy();
+        }
         LogSegments.recover(storage.getStorageDir().getRoot().toPath(), directory, point);
         getLifeCycle().startAndTransition(() -> {
             synchronized (lock) {

@@ -64,9 +64,11 @@
  *   <li>No value is overwritten while a segment is being copied for reclamation, because the copy could bring it back
  *       ({@code ErasureQueue#overwriteLock}). Reclamation changes no offset or hash ({@code ThinSegmentsTest}).
  *   <li>A block that was copied without a value stays invisible until that value's erasure has arrived
- *       ({@code ErasureQueue#tryPublish}, {@code ErasureTest#blockWithoutAValueIsServedAfterItsErasure}). That state is
- *       only in memory: reopening the database makes all copied blocks visible, and until the erasure arrives, a read
- *       of such a value reports corruption.
+ *       ({@code ErasureQueue#tryPublish}, {@code ErasureTest#blockWithoutAValueIsServedAfterItsErasure}).
+ *       On a member, this survives crashes and restarts, and scrubbing and signing wait too ({@code UnfinishedCopy},
+ *       {@code InterruptedCopyTest}).
+ *   <li>A value that is missing without an erasure is never served as erased. In an unfinished copy it makes the
+ *       transfer fail, and otherwise a read reports corruption. {@code verify} always reports it.
  *   <li>Legal holds and retention rules are enforced when the erasure is applied, whatever its proposer has checked
  *       ({@code RetentionRulesTest}).
  * </ul>

@@ -23,6 +23,12 @@ public interface OpenLedger {
     long entries();
 
     /**
+     * Returns whether an unfinished copy from another member has appended blocks that may lack values whose erasures
+     * have not arrived. Such blocks are unpublished, and would look corrupt to a task that reads up to the head.
+     */
+    boolean isCopying();
+
+    /**
      * Catches a read-only database up with what another process has written, and returns whether there are new entries.
      * Does nothing in a writable database.
      */

@@ -42,6 +42,7 @@ import io.blockdb.db.state.Breaks;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.db.state.ReadViewFactory;
 import io.blockdb.db.state.StatsReader;
+import io.blockdb.db.state.UnfinishedCopy;
 import io.blockdb.db.stateproofs.TableProvers;
 import io.blockdb.db.totals.TotalsRecorder;
 import io.blockdb.db.verify.Scrubber;
@@ -75,6 +76,7 @@ public final class Components implements Closeable {
     public final List<String> recoveryNotes;
     public final FieldIndexes fieldIndexes;
     public final BlockAppender appender;
+    public final UnfinishedCopy copy;
     public final WritePath writePath;
     public final SigningService signing;
     public final TableProvers provers;
@@ -131,6 +133,7 @@ public final class Components implements Closeable {
         this.reclaimer = new SpaceReclaimer(state, views, options);
         this.packer = new SegmentPacker(state, options, directory.ledger());
         this.appender = new BlockAppender(state, new UniqueLookup(state, fieldIndexes), reclaimer.copyThinner());
+        this.copy = new UnfinishedCopy(state, options.environment().fileSystem(), directory);
         this.replication = replicationFactory.apply(appender);
         this.writePath = new WritePath(state, fieldIndexes, breaks, options, replication);
         this.scrubber = new Scrubber(directory, options, state, state.duties());

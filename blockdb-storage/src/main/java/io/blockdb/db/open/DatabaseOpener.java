@@ -17,6 +17,7 @@ import io.blockdb.db.index.TableSpansFile;
 import io.blockdb.db.rules.TableCatalog;
 import io.blockdb.db.signing.AnchorEvidence;
 import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.UnfinishedCopy;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.Ledger;
@@ -75,6 +76,8 @@ public final class DatabaseOpener {
     /** Whether this read-only open has seen another process holding the directory for writing, at any time so far. */
     private boolean writerSeen;
 
+    private boolean resumesCopy;
+
     /** Lets the caller abort a long open. It is polled during the replay, and throws to cancel. */
     @FunctionalInterface
     public interface Cancellation {
@@ -105,6 +108,12 @@ public final class DatabaseOpener {
      * @param notes what recovery found and did, one sentence each
      */
     public record OpenResult(LedgerState state, @Nullable IndexMaintenance maintenance, List<String> notes) {}
+
+    /** Opens a cluster member's database. If it is writable, the blocks of an {@link UnfinishedCopy} stay invisible. */
+    public OpenResult openMember() throws IOException {
+        resumesCopy = !options.readOnly();
+        return open();
+    }
 
     public OpenResult open() throws IOException {
         if (options.readOnly()) {
@@ -227,6 +236,9 @@ public final class DatabaseOpener {
             replay(ledger, index, reached == null ? Ledger.GENESIS : reached);
             SystemTableLoader.loadErasures(index, version);
             LedgerState state = state(ledger, index);
+            if (resumesCopy) {
+                UnfinishedCopy.resume(state, fileSystem, directory);
+            }
             tasks.listIn(state.duties());
             if (options.readOnly()) {
                 // The refresher uses only the memtables of these temporary indexes, so they need no page cache.

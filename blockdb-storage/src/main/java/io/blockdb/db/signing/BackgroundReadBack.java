@@ -6,6 +6,7 @@ import io.blockdb.db.duty.Duties;
 import io.blockdb.db.duty.Duty;
 import io.blockdb.db.duty.Lag;
 import io.blockdb.db.duty.StepResult;
+import io.blockdb.db.index.OpenLedger;
 import io.blockdb.ledger.Ledger;
 import java.io.IOException;
 import java.time.Duration;
@@ -29,6 +30,7 @@ final class BackgroundReadBack {
      */
     private static final Duration BURST = Duration.ofMillis(1500);
 
+    private final OpenLedger open;
     private final Ledger ledger;
     private final Checkpointer checkpointer;
     private final long segmentSize;
@@ -45,8 +47,9 @@ final class BackgroundReadBack {
     /** When the {@link #BURST} delay ends, in nanoseconds of {@link Duty#MACHINE}; null while the backlog is small. */
     private volatile @Nullable Long dueAt;
 
-    BackgroundReadBack(Ledger ledger, Checkpointer checkpointer, long segmentSize, Duties duties) {
-        this.ledger = ledger;
+    BackgroundReadBack(OpenLedger open, Checkpointer checkpointer, long segmentSize, Duties duties) {
+        this.open = open;
+        this.ledger = open.ledger();
         this.checkpointer = checkpointer;
         this.segmentSize = segmentSize;
         this.assumedPosition = bytesAt(ledger.head());
@@ -80,7 +83,7 @@ final class BackgroundReadBack {
      */
     private long position() {
         Long due = dueAt;
-        if (due != null && Duty.MACHINE.nanos() - due < 0) {
+        if (open.isCopying() || (due != null && Duty.MACHINE.nanos() - due < 0)) {
             return Long.MAX_VALUE;
         }
         if (unreadBytes() > IDLE_BACKLOG_BYTES) {
@@ -104,6 +107,9 @@ final class BackgroundReadBack {
             return StepResult.DONE.nextIn(Duration.ofNanos(due - now));
         }
         LedgerPoint end = Objects.requireNonNull(ledger.head());
+        if (open.isCopying()) {
+            return StepResult.DONE; // The blocks before end may lack values whose erasures have not arrived.
+        }
         assumedPosition = bytesAt(end);
         try {
             while (!duty.isCancelled() && !checkpointer.readBackSlice(end)) {

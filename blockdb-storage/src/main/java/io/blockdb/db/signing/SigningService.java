@@ -100,7 +100,7 @@ public final class SigningService {
             // When the signer recovers, sign the backlog at once instead of waiting for the next interval.
             duties.add(signer.watch(signer.equals(files.signer()) ? "signer" : "previous_signer", duty::wake));
         }
-        this.readBack = new BackgroundReadBack(open.ledger(), checkpointer, options.segmentSize(), duties);
+        this.readBack = new BackgroundReadBack(open, checkpointer, options.segmentSize(), duties);
         if (periodic) {
             duty.start();
             readBack.start();
@@ -115,12 +115,12 @@ public final class SigningService {
     }
 
     private StepResult signNewBlocks() throws IOException {
-        if (checkpointer.isJoining()) {
+        if (open.isCopying() || checkpointer.isJoining()) {
             return StepResult.STANDBY;
         }
         checkpointer.checkpointUnless(() -> {
             duty.progress();
-            return duty.isCancelled();
+            return duty.isCancelled() || open.isCopying();
         });
         return StepResult.DONE;
     }
@@ -433,7 +433,7 @@ public final class SigningService {
      */
     public void signAtClose() {
         LedgerPoint head = open.ledger().head();
-        if (replication == null || options.readOnly() || head == null || open.hasFailed()) {
+        if (replication == null || options.readOnly() || head == null || open.hasFailed() || open.isCopying()) {
             return;
         }
         try {

@@ -313,6 +313,11 @@ public final class LedgerState implements OpenLedger {
         return published().entries();
     }
 
+    @Override
+    public boolean isCopying() {
+        return publication.isHeld();
+    }
+
     /** Sets the refresher with which a read-only database catches up with the writing process. */
     public void follow(Refresher source) {
         refresher = source;

@@ -24,6 +24,9 @@ public final class VisibilityTracker {
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile PublishedState published;
 
+    /** Whether {@link UnfinishedCopy} has suspended publication. It is set without the commit lock. */
+    private volatile boolean held;
+
     /**
      * The prefix of the ledger that is visible to readers, as a count of entries and of blocks.
      *
@@ -53,6 +56,20 @@ public final class VisibilityTracker {
 
     public PublishedState published() {
         return published;
+    }
+
+    boolean isHeld() {
+        return held;
+    }
+
+    void setHeld(boolean held) {
+        this.held = held;
+    }
+
+    /** Suspends publication, and hides the blocks after {@code end}. Only for use before the database has readers. */
+    void holdAt(LedgerPoint end) {
+        held = true;
+        published = new PublishedState(end.entries(), end.blocks(), end.timestamp());
     }
 
     /**
@@ -99,7 +116,7 @@ public final class VisibilityTracker {
 
     private void makeVisible(@Nullable LedgerPoint head) {
         assert index.isCommitter();
-        if (head != null && index.erasures().tryPublish(head.entries())) {
+        if (head != null && !held && index.erasures().tryPublish(head.entries())) {
             published = new PublishedState(head.entries(), head.blocks(), head.timestamp());
             if (index.erasures().pending() > 0) {
                 index.wake();

@@ -52,6 +52,9 @@ public final class Scrubber {
     /** The free disk space, in bytes, below which the state is not saved, so that writes can use the space. */
     private static final long SAVE_SPACE_MIN = 256 << 20;
 
+    /** Postpones a round during a block transfer, in which a value may be missing until its erasure arrives. */
+    private static final StepResult AWAITING_COPY = StepResult.STANDBY.nextIn(Duration.ofSeconds(1));
+
     private static final int MILLI = 1000;
     private static final double NANOS_PER_SECOND = 1e9;
 
@@ -126,6 +129,9 @@ public final class Scrubber {
 
     /** Runs one round, which verifies the whole database. It resumes from the saved state if there is one. */
     private StepResult round() throws IOException {
+        if (open.isCopying()) {
+            return AWAITING_COPY;
+        }
         long begun = nanos();
         synchronized (this) {
             allowanceUpdatedAt = begun;
@@ -144,6 +150,9 @@ public final class Scrubber {
                     .inBackground(this::read, new Round(file.read()))
                     .run();
             file.delete();
+            if (!report.valid() && open.isCopying()) {
+                return AWAITING_COPY; // The round may include blocks of a copy that began at the same time.
+            }
             state = new Scrub(state.rounds() + 1, micros(), report.failures(), null);
             if (!report.valid()) {
                 LOG.error(

@@ -161,6 +161,16 @@ public final class ErasureQueue {
         hasMissingValues = true;
     }
 
+    /** Returns the lowest sequence that was passed to {@link #lacks} and has no erasure yet; -1 if there is none. */
+    public synchronized long firstUnexplained() {
+        return unexplained.isEmpty() ? -1 : unexplained.next(0);
+    }
+
+    /** Stops waiting for the erasures of missing values, so that their entries can be published. */
+    public synchronized void forgetUnexplained() {
+        unexplained.removeBelow(Long.MAX_VALUE);
+    }
+
     /**
      * Checks whether the entries below sequence {@code entries} may become visible, and if so, records that they do.
      * They may not if they include an entry that was copied without its value, but not that entry's erasure. The check

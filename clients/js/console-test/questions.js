@@ -61,7 +61,7 @@ test("the evidence of late changes has the question, and only the rows and sums 
   assert.match(await textOf(page), /count 3 writes in the period, but the file has 2/);
 
   const ticket = await openEvidence(page, "activity?table=expenses&from=2026-03-31&reference=t-231&sum=amount");
-  assert.match(ticket.text, /1 of 3 writes, .* Reference t-231 .* Changed by ben/);
+  assert.match(ticket.text, /1 of the period's 3 writes, .* Reference t-231 .* Changed by ben/);
   assert.equal(ticket.verdict, "outcome partly");
   const quiet = await openEvidence(page, "changes?table=expenses&from=2026-05-31");
   assert.match(quiet.text, /no change .* Complete proved .* The file has no such change/);
@@ -93,7 +93,7 @@ test("the evidence of the tutorial's deleted invoice has no other invoice", asyn
     const { path, text } = await openEvidence(page, `${list}?table=invoices&from=2026-03-31&kind=deleted`);
     const records = (await readFile(path, "utf8")).match(/(?<=^\{"record":")[^"]+/gm);
     assert.deepEqual([...new Set(records)], ["cobalt/2026-03/INV-2184"]);
-    assert.match(text, /1 deleted \(filtered by kind 'deleted'\) .* Complete signed only deletions: \d+ of \d+ writes/);
+    assert.match(text, /1 deleted \(filtered by kind 'deleted'\) .* Complete signed only deletions: the file has \d+ of the period's \d+ writes/);
   }
 });
 

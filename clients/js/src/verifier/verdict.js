@@ -52,7 +52,7 @@ const REASONS = {
   corrections: ["proved", "every %swrite to an existing record up to block %s"],
   erasures: ["proved", "erasures %sare signed"],
   checkpoint: ["proved", "your checkpoint or witness covers block %s%s"],
-  counted: ["signed", "%s of %s, as counted by %s"],
+  counted: ["signed", "the file has %s of the period's %s, as counted by %s"],
   sealed: ["signed", "the server has chosen the records"],
   unbroken: ["signed", "%swithout a break until %s"],
   filtered: ["signed", "for a proof, ask for all changes of a period, without a filter"],

@@ -20,38 +20,70 @@ final class QuotingMistake {
     static List<String> warnings(ShellWords.Statement statement) {
         List<String> warnings = new ArrayList<>();
         List<Integer> begins = statement.begins();
-        for (int i = 0; i < begins.size(); i++) {
-            int end =
-                    i + 1 < begins.size() ? begins.get(i + 1) : statement.text().length();
-            String typed = statement.text().substring(begins.get(i), end).replaceFirst("(\\s|\\\\\n)+\\z", "");
-            if (losesCharacters(typed)) {
-                warnings.add(Text.printable(
-                        typed + " is read as " + statement.words().get(i)
-                                + ", as in a shell. To keep its quotes and backslashes, write " + singleQuoted(typed)));
+        for (int first = 0; first < begins.size(); first++) {
+            int last = first;
+            if (losesCharacters(typed(statement, first, last))) {
+                // Unquoted blanks split JSON into several words. The advice must cover them all.
+                while (last + 1 < begins.size() && hasOpenBracket(typed(statement, first, last))) {
+                    last++;
+                }
+                String typed = typed(statement, first, last);
+                String parsed = String.join(" ", statement.words().subList(first, last + 1));
+                warnings.add(Text.printable(typed + " is read as " + parsed
+                        + ", as in a shell. To keep its quotes and backslashes, write " + singleQuoted(typed)));
             }
+            first = last;
         }
         return warnings;
     }
 
+    /** Returns the text of the words {@code first} to {@code last}, inclusive, as the user typed it. */
+    private static String typed(ShellWords.Statement statement, int first, int last) {
+        List<Integer> begins = statement.begins();
+        int end = last + 1 < begins.size()
+                ? begins.get(last + 1)
+                : statement.text().length();
+        return statement.text().substring(begins.get(first), end).replaceFirst("(\\s|\\\\\n)+\\z", "");
+    }
+
+    private static boolean hasOpenBracket(String typed) {
+        return typed.chars().filter(c -> c == '{' || c == '[').count()
+                > typed.chars().filter(c -> c == '}' || c == ']').count();
+    }
+
     /**
-     * Returns whether a word has an unquoted backslash before a letter or digit, or opens a quote inside JSON. JSON
-     * begins at a bracket that is unquoted, as in {@code {"a":1}}, or in double quotes, as in {@code "{"a":1}"}.
+     * Returns whether a word has one of these mistakes.
+     *
+     * <ul>
+     *   <li>An unquoted backslash before a letter or digit, as in {@code C:\temp}.
+     *   <li>Double quotes around both single and doubled backslashes, as in {@code "\\host\share"}.
+     *   <li>A quote inside JSON that is unquoted or in double quotes, as in {@code {"a":1}} and {@code "{"a":1}"}.
+     *   <li>An apostrophe inside JSON in single quotes, as in {@code '["O'Hara","D'Arcy"]'}.
+     * </ul>
      */
     private static boolean losesCharacters(String typed) {
         char quote = 0;
+        char quoteAroundJson = typed.matches("(?s)[\"'][{\\[].*") ? typed.charAt(0) : 0;
         boolean inBareJson = false;
-        boolean inDoubleQuotedJson = typed.startsWith("\"{") || typed.startsWith("\"[");
+        boolean keptBackslash = false;
+        boolean halvedBackslashes = false;
         for (int i = 0; i < typed.length(); i++) {
             char c = typed.charAt(i);
+            char next = i + 1 < typed.length() ? typed.charAt(i + 1) : 0;
             if (c == '\\' && quote != '\'') {
                 i++;
-                if (quote == 0 && i < typed.length() && Character.isLetterOrDigit(typed.charAt(i))) {
+                if (quote == 0 && Character.isLetterOrDigit(next)) {
                     return true;
                 }
+                keptBackslash |= quote == '"' && Character.isLetterOrDigit(next);
+                halvedBackslashes |= quote == '"' && next == '\\';
             } else if (quote != 0) {
+                if (c == '\'' && quote == '\'' && quoteAroundJson == '\'' && Character.isLetter(next)) {
+                    return true;
+                }
                 quote = c == quote ? 0 : quote;
             } else if (c == '"' || c == '\'') {
-                if (inBareJson || (inDoubleQuotedJson && c == '"' && i > 0)) {
+                if (inBareJson || (quoteAroundJson == '"' && c == '"' && i > 0)) {
                     return true;
                 }
                 quote = c;
@@ -59,11 +91,12 @@ final class QuotingMistake {
                 inBareJson = true;
             }
         }
-        return false;
+        return keptBackslash && halvedBackslashes;
     }
 
+    /** Returns the spelling that preserves a text, without the quotes that the user put around it. */
     private static String singleQuoted(String typed) {
-        boolean enclosed = typed.matches("(?s)\"[{\\[].*\"");
+        boolean enclosed = typed.matches("(?s)\".*\"|'.*'");
         String literal = enclosed ? typed.substring(1, typed.length() - 1) : typed;
         return "'" + literal.replace("'", "'\\''") + "'";
     }

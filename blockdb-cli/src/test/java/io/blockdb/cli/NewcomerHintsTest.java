@@ -68,6 +68,7 @@ final class NewcomerHintsTest {
                         .count());
         assertEquals("", cli.run("history", "k", "--to", dayBefore).out());
         assertEquals("", cli.run("history", "k", "--from", day).out());
+        assertSays(0, "the period is empty", cli.run("history", "k", "--from", day, "--to", dayBefore));
         assertSays(0, "a date means the end of that day", cli.run("history", "k", "--from", day));
     }
 

@@ -37,6 +37,15 @@ final class QuotingMistakeTest {
         assertEquals(List.of(), warnings(advised));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"'[\"O'Hara\",\"D'Arcy\"]'", "\"\\\\host\\share\"", "\"{\"name\": \"Ann Lee\"}\""})
+    void theAdvisedSpellingPreservesWhatTheOuterQuotesEnclose(String typed) {
+        String advised = warnings(typed).get(0).replaceFirst(".*, write ", "");
+
+        assertEquals(List.of(typed.substring(1, typed.length() - 1)), ShellWords.split(advised));
+        assertEquals(List.of(), warnings(advised));
+    }
+
     @Test
     void jsonInDoubleQuotesIsAdvisedWithoutThem() {
         assertEquals(

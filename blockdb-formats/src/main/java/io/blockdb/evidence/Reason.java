@@ -13,7 +13,7 @@ public enum Reason {
     CORRECTIONS(Word.PROVED, "every %swrite to an existing record up to block %s"),
     ERASURES(Word.PROVED, "erasures %sare signed"),
     CHECKPOINT(Word.PROVED, "your checkpoint or witness covers block %s%s"),
-    COUNTED(Word.SIGNED, "%s of %s, as counted by %s"),
+    COUNTED(Word.SIGNED, "the file has %s of the period's %s, as counted by %s"),
     SEALED(Word.SIGNED, "the server has chosen the records"),
     UNBROKEN(Word.SIGNED, "%swithout a break until %s"),
     FILTERED(Word.SIGNED, "for a proof, ask for all changes of a period, without a filter"),

@@ -6,6 +6,7 @@ import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
 import io.blockdb.imports.rows.OperationLine;
 import io.blockdb.imports.rows.TableLine;
+import io.blockdb.service.ErrorCode;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -35,8 +36,15 @@ public final class DatabaseTarget implements ImportTarget {
     @Override
     public boolean create(TableLine table) throws IOException {
         policies.forget();
-        return !db.define(new Operation.CreateTable(table.table(), table.policy(), table.erasable()))
-                .existing();
+        try {
+            return !db.define(new Operation.CreateTable(table.table(), table.policy(), table.erasable()))
+                    .existing();
+        } catch (IOException | RuntimeException e) {
+            if (ErrorCode.of(e) == ErrorCode.FORBIDDEN && db.hasTable(table)) {
+                return false;
+            }
+            throw e;
+        }
     }
 
     @Override

@@ -5,6 +5,8 @@ import io.blockdb.db.IndexInfo;
 import io.blockdb.db.Operation;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.imports.rows.TableLine;
+import io.blockdb.service.ErrorCode;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Store;
 import io.blockdb.service.StoreSnapshot;
@@ -47,6 +49,25 @@ public interface ImportDatabase {
     /** Returns a snapshot of the database's current state, or the view of the open transaction if there is one. */
     default StoreSnapshot now() throws IOException {
         return read(ReadPoint.NOW);
+    }
+
+    /**
+     * Returns whether an export's table has been created here with the same policy and erasability. Such a line changes
+     * nothing, so it needs no admin. Returns false if the user may not list the table.
+     */
+    default boolean hasTable(TableLine line) throws IOException {
+        try {
+            return tables().stream()
+                    .anyMatch(table -> table.name().equals(line.table())
+                            && table.declared()
+                            && table.policy() == line.policy()
+                            && table.erasable() == line.erasable());
+        } catch (IOException | RuntimeException e) {
+            if (ErrorCode.of(e) != ErrorCode.FORBIDDEN) {
+                throw e;
+            }
+            return false;
+        }
     }
 
     /**

@@ -400,7 +400,8 @@ final class AnswerModel {
                     .count();
             return List.of(
                     "signed",
-                    shown + " of " + count(writes.size(), "write", "writes") + ", as counted by 1 signer" + advice);
+                    "the file has " + shown + " of the period's " + count(writes.size(), "write", "writes")
+                            + ", as counted by 1 signer" + advice);
         }
 
         private String sum() {

@@ -80,7 +80,7 @@ class FilteredVerdictTest extends VerdictFixture {
                 Map.of("kind", "changed"),
                 FILTERED,
                 "no update (filtered by kind 'changed')",
-                "only updates: 0 of 2 writes");
+                "only updates: the file has 0 of the period's 2 writes");
         states(
                 Map.of("kind", "deleted"),
                 TICK,

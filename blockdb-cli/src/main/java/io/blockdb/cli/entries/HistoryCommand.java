@@ -111,6 +111,9 @@ public final class HistoryCommand extends RecordsCommand {
             messages().notes(database().reading(db -> notes(db, name, bytes)));
             return exit;
         }
+        if (from != null && to != null && from.micros() > to.micros()) {
+            messages().warning("--from is later than --to, so the period is empty");
+        }
         if (from != null && from.isDate()) {
             messages().note("a date means the end of that day: to include a day, pass the previous day to --from");
         }

@@ -117,7 +117,7 @@ final class ImportCheck implements Importer.Listener {
             boolean replaces = keyedTable != null && target.isVersioned(keyedTable);
             importer = new Importer(
                     target, null, strict, skipUnchanged, this, replaces ? new SpillFiles(spillDirectory()) : null);
-            for (ImportBatch batch = reader.take(); batch != null && isPermitted(batch); batch = reader.take()) {
+            for (ImportBatch batch = reader.take(); batch != null && isPermitted(db, batch); batch = reader.take()) {
                 importer.write(batch);
                 if (target.overflowed()) {
                     throw new IOException("not enough space in " + spillDirectory() + " to check for duplicate keys:"
@@ -152,12 +152,12 @@ final class ImportCheck implements Importer.Listener {
      * Returns whether the user has all permissions that the batch needs. If not, it records that the import would stop,
      * because a server rejects the whole batch for a missing permission.
      */
-    private boolean isPermitted(ImportBatch batch) {
+    private boolean isPermitted(@Nullable Database db, ImportBatch batch) throws IOException {
         if (permissions.isAdmin()) {
             return true;
         }
         TableLine table = batch.table();
-        if (table != null) {
+        if (table != null && (db == null || !db.hasTable(table))) {
             stop(table.line(), "creating table '" + table.table() + "' requires the role admin");
         }
         batch.operations().stream()

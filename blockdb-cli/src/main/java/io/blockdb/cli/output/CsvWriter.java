@@ -27,8 +27,8 @@ public final class CsvWriter {
 
     private static final Pattern NEGATIVE_NUMBER = Pattern.compile("-\\d++(?:[.,]\\d++)*+");
 
-    /** A spreadsheet drops leading zeros, and keeps only 15 digits. */
-    private static final Pattern LOSES_DIGITS = Pattern.compile("0\\d+|-?\\d{16,}");
+    /** A spreadsheet drops leading zeros, keeps only 15 digits, and reads an id such as 12E3 as 12,000. */
+    private static final Pattern LOSES_DIGITS = Pattern.compile("-?0\\d+|-?\\d{16,}|\\d+[eE]\\d+");
 
     private final OutputStream out;
     private final boolean forSpreadsheet;

@@ -238,6 +238,8 @@ final class ExportTest {
         assertTrue(cli.run("find", "--fields", "code,long,short", "--for-spreadsheet")
                 .out()
                 .endsWith("'008,text,'0042,'1234567890123456,123456789012345\r\n"));
+        cli.run("put", "12E3", "-0012").done();
+        assertTrue(cli.run("scan", "--for-spreadsheet").out().matches("(?s).*'12E3,[^\n]*'-0012.*"));
         assertFalse(cli.run("scan", "-o", "csv").done().contains("'"));
     }
 

@@ -203,6 +203,27 @@ final class ImportCheckTest {
                     "line 2: writing to table 'other' requires",
                     cli.run("import", forbidden, "--check-first", "--batch-size=1"));
             assertSays(0, "imported 1,", cli.run("import", file("one.jsonl", delete), "--check-first"));
+
+            String export =
+                    "{\"type\":\"table\",\"table\":\"old\",\"policy\":\"%s\"}\n{\"key\":\"e\",\"value\":\"v\",\"table\":\"old\"}\n";
+            assertSays(
+                    0,
+                    "imported 1, already there 1",
+                    cli.run(
+                            "import",
+                            file("same.jsonl", export.formatted("versioned")),
+                            "--into",
+                            "v",
+                            "--check-first"));
+            assertSays(
+                    1,
+                    "requires the role admin",
+                    cli.run(
+                            "import",
+                            file("other.jsonl", export.formatted("write-once")),
+                            "--into",
+                            "v",
+                            "--check-first"));
         }
     }
 }

@@ -162,7 +162,9 @@ final class EvidenceQuestionTest {
         for (String filter : List.of(" --author ann", " --reference T-1", " --where total>900", " --prefix k2")) {
             evidence(0, from + filter);
             String result = filter.contains("--reference") ? "1 changed; expiries are not listed" : "1 changed";
-            assertSays("Signed: .*" + result + " \\(filtered.*1 of 2 writes", check(0, asked + from + filter));
+            assertSays(
+                    "Signed: .*" + result + " \\(filtered.*1 of the period's 2 writes",
+                    check(0, asked + from + filter));
             assertSays("Complete must be proved, but is signed", check(1, "--require genuine,complete"));
             assertFalse(decoded().contains("secret"));
         }
@@ -337,7 +339,9 @@ final class EvidenceQuestionTest {
     void aTableCanBeProvedAfterThePeriod() {
         run(0, "table create pay --policy versioned");
         run(0, "put -t pay a 1");
-        assertSays("1 of 1 write, as counted by 1 signer; for a proof.*a proved table", evidence(0, "--from 0"));
+        assertSays(
+                "1 of the period's 1 write, as counted by 1 signer; for a proof.*a proved table",
+                evidence(0, "--from 0"));
         assertSays("none of the tables .* is proved", run(2, "checkpoint --roots"));
         run(0, "table alter pay --proved");
         run(0, "put -t pay b 1");
@@ -355,7 +359,7 @@ final class EvidenceQuestionTest {
             }
         }
         String from = assertSays("16 MiB.*part from (\\S+) on should fit", evidence(2, "--from 0"));
-        assertSays("7 of 7 writes", evidence(0, "--from " + from));
+        assertSays("7 of the period's 7 writes", evidence(0, "--from " + from));
     }
 
     @Test

@@ -221,7 +221,8 @@ final class SealedAnswerTest {
             refused("the period begins with", lines.replace(line(lines, "evidence"), first));
         }
         ask(Kind.DIFF, Map.of("kind", "deleted"), CLOSING);
-        assertSays(shards + " of " + 4 * shards + " writes, as counted", check(file("filter", lines), 2), 0);
+        assertSays(
+                shards + " of the period's " + 4 * shards + " writes, as counted", check(file("filter", lines), 2), 0);
         assertSays("answers another question", check(file("filter", lines), 1, asked), 1);
         refused("a write is missing", lines.replace(line(lines, "evidence"), first));
         refused("the period ends with", lines.replace("\"to\":null", "\"to\":\"@" + CLOSING.micros() + "\""));
@@ -239,7 +240,7 @@ final class SealedAnswerTest {
                 "nothing",
                 bounds + ClosedBooks.line("count", books.falseCount(books.head(), none)) + "{\"roots\":[" + closing
                         + "," + closing + "]}\n");
-        assertSays("0 of 0 writes, as counted by 1 signer", check(file, 1), 0);
+        assertSays("0 of the period's 0 writes, as counted by 1 signer", check(file, 1), 0);
         assertSays("has 4 writes .* counted 0", verify(file), 1);
         refused("belongs to BlockDB", bounds.replace("\"pay\"", "\"_holds\""));
     }

@@ -5,6 +5,7 @@ import io.blockdb.db.IndexInfo;
 import io.blockdb.imports.ImportBatch;
 import io.blockdb.imports.ImportDatabase;
 import io.blockdb.imports.rows.OperationLine;
+import io.blockdb.imports.rows.TableLine;
 import io.blockdb.server.admin.ReportService;
 import io.blockdb.server.proofs.LedgerTarget;
 import io.blockdb.server.security.AccessGuard;
@@ -25,7 +26,8 @@ record GuardedImportDatabase(AccessGuard guard, Author onBehalfOf, ReportService
      * their own tables. Creating a table requires an admin.
      */
     void checkRights(ImportBatch batch) throws IOException {
-        if (batch.table() != null) {
+        TableLine created = batch.table();
+        if (created != null && !guard.now().isAdmin() && !hasTable(created)) {
             guard.now().requireAdmin();
         }
         for (var table :

@@ -7,7 +7,7 @@
 const FORMULA = /(^|[;\t\r\n])(?=[\s"]*[=+\-@＝＋－＠])/g;
 
 /** Matches numbers that a spreadsheet would alter, because it drops leading zeros and keeps only 15 digits. */
-const LOSES_DIGITS = /^(0\d+|-?\d{16,})$/;
+const LOSES_DIGITS = /^(-?0\d+|-?\d{16,}|\d+[eE]\d+)$/;
 
 /** @param {string} given */
 function cell(given) {

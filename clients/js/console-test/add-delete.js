@@ -116,7 +116,10 @@ test("only a writer of the table is offered to add and delete", async (t) => {
   await review(writer, { table: "payments", key: "k" });
   assert.match(await dialogOf(writer), /You may not write to the table payments/);
   await review(writer, { table });
-  assert.match(await dialogOf(writer), /your value replaces it.*with an empty value\. The table is versioned.*not erasable/);
+  assert.match(
+    await dialogOf(writer),
+    /your value replaces it.*with an empty value\. The table is versioned.*not erasable/,
+  );
   await press(writer, "Yes, add the record");
   await writer.getByText("“k” was added to shelves").waitFor();
   assert.equal((await server.admin.get("k", { table }))?.text(), "");

@@ -93,7 +93,10 @@ test("the evidence of the tutorial's deleted invoice has no other invoice", asyn
     const { path, text } = await openEvidence(page, `${list}?table=invoices&from=2026-03-31&kind=deleted`);
     const records = (await readFile(path, "utf8")).match(/(?<=^\{"record":")[^"]+/gm);
     assert.deepEqual([...new Set(records)], ["cobalt/2026-03/INV-2184"]);
-    assert.match(text, /1 deleted \(filtered by kind 'deleted'\) .* Complete signed only deletions: the file has \d+ of the period's \d+ writes/);
+    assert.match(
+      text,
+      /1 deleted \(filtered by kind 'deleted'\) .* Complete signed only deletions: the file has \d+ of the period's \d+ writes/,
+    );
   }
 });
 

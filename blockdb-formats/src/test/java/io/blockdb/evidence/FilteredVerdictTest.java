@@ -95,7 +95,7 @@ class FilteredVerdictTest extends VerdictFixture {
                 Map.of("kind", "expired", "prefix", "Yg=="),
                 FILTERED,
                 "no matching expiry (filtered by kind 'expired', prefix 'b')",
-                "only expiries, filtered by prefix 'b': 0 of 2");
+                "only expiries, filtered by prefix 'b': the file has 0 of the period's 2");
     }
 
     @Test

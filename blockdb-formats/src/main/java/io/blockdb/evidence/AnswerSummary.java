@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Counts the rows of a query result, and says what its counts and sums cover. They can cover more than the filters ask
  * for: a diff's row is the net effect of all changes to its record, and the filter {@code changed_field} also selects
- * changes whose values cannot be compared. docs/internals/verdict.md specifies the wording, which the JavaScript checker
- * shares.
+ * changes whose values cannot be compared. docs/internals/verdict.md specifies the wording, which the JavaScript
+ * checker shares.
  *
  * <p>Immutable.
  */
@@ -126,9 +126,9 @@ public final class AnswerSummary {
     }
 
     /**
-     * Returns the text that marks a diff's counts as net effects, or the empty string if they also describe the matching
-     * changes. Without it, one author would be blamed for another's deletion, and a query for deletions would seem to
-     * have missed a record that was recreated.
+     * Returns the text that marks a diff's counts as net effects, or the empty string if they also describe the
+     * matching changes. Without it, one author would be blamed for another's deletion, and a query for deletions would
+     * seem to have missed a record that was recreated.
      */
     private String beforeCounts() {
         String records = count(matching.size(), "record") + " with ";

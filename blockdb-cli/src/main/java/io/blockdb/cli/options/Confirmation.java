@@ -18,8 +18,8 @@ public final class Confirmation {
     public static final String CANCELLED = "cancelled: nothing was written";
 
     /**
-     * How long {@link #askOrContinue} and the line editor wait for an answer. There is a limit because a program may run the command on a
-     * pseudo-terminal, and must not hang.
+     * How long {@link #askOrContinue} and the line editor wait for an answer. There is a limit because a program may
+     * run the command on a pseudo-terminal, and must not hang.
      */
     private static final Duration ANSWER_TIMEOUT = Duration.ofMinutes(1);
 

@@ -20,8 +20,8 @@ import picocli.CommandLine.ParseResult;
 /**
  * Finds the options of a command line that have no effect, before the command runs.
  *
- * <p>They cause warnings rather than errors, because scripts may already pass them. An environment variable never causes
- * a warning, and neither does an option that only asks for what happens anyway, such as {@code --count} with
+ * <p>They cause warnings rather than errors, because scripts may already pass them. An environment variable never
+ * causes a warning, and neither does an option that only asks for what happens anyway, such as {@code --count} with
  * {@code --sum}. A command itself warns if an option's effect depends on its input, such as a file's format.
  */
 public final class IneffectiveOptions {

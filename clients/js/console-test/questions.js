@@ -102,7 +102,7 @@ test("the evidence of the tutorial's deleted invoice has no other invoice", asyn
 
 test("one user's changes say that their totals are everybody's, and lead to what that user did", async (t) => {
   const server = await sharded;
-  const table = "fees";
+  const table = "tariffs";
   await server.admin.createTable(table, { policy: "versioned", proved: true });
   /** @type {(key: string, amount: number, onBehalfOf: string) => Promise<unknown>} */
   const put = (key, amount, onBehalfOf) =>

@@ -81,7 +81,7 @@ final class NewcomerHintsTest {
     }
 
     @Test
-    @DisabledOnOs(OS.WINDOWS)
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows has no POSIX modes")
     void doctorWarnsOfADirectoryThatAllUsersCanRead() throws IOException {
         cli.run("put", "k", "v").done();
         Files.setPosixFilePermissions(cli.directory().resolve("ledger"), PosixFilePermissions.fromString("rwxr-xr-x"));

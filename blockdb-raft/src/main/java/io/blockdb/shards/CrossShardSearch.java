@@ -151,7 +151,8 @@ public final class CrossShardSearch {
     /**
      * Runs a query on all shards in a snapshot, and returns one merged page.
      *
-     * @param time the time at which expiry is evaluated, in microseconds since the Unix epoch, or null for now
+     * @param time the time at which expiry is evaluated, in microseconds since the Unix epoch, or null for the
+     *     present time
      * @param checkCancelled called regularly while a local replica is searched. It cannot cancel a search on another
      *     member
      */

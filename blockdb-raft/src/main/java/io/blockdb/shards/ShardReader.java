@@ -254,7 +254,8 @@ interface ShardReader {
     /**
      * Runs a grouped query, and also returns the currencies of each group.
      *
-     * @param time the time at which expiry is evaluated, in microseconds since the Unix epoch, or null for now
+     * @param time the time at which expiry is evaluated, in microseconds since the Unix epoch, or null for the
+     *     present time
      */
     CrossShardSearch.Sums sum(ExtendedQuery inquiry, byte @Nullable [] after, Cut cut, @Nullable Long time)
             throws IOException;

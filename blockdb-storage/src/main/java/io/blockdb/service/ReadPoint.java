@@ -147,8 +147,9 @@ public record ReadPoint(
     }
 
     /**
-     * Returns the number with which a pagination cursor stores the time at which expiry is evaluated: 0 for now, 1 for
-     * the timestamp of the cut's newest block, and otherwise the time itself, in microseconds since the Unix epoch.
+     * Returns the number with which a pagination cursor stores the time at which expiry is evaluated: 0 for the present
+     * time, 1 for the timestamp of the cut's newest block, and otherwise the time itself, in microseconds since the
+     * Unix epoch.
      */
     public long expiryCode() {
         return !sinceExpired ? 0 : micros == null ? 1 : Math.max(1, micros);

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -88,6 +89,7 @@ final class AtTimeTest {
     }
 
     @Test
+    @Tag("gate")
     void historyOfATime() {
         String begin = TimeText.of(first);
         String end = TimeText.of(second);

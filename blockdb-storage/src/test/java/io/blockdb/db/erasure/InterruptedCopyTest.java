@@ -26,6 +26,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A member restarts after it has copied blocks without their erased values, and before the erasures have arrived. */
@@ -74,6 +75,7 @@ class InterruptedCopyTest {
     }
 
     @Test
+    @Tag("gate")
     void noCrashExposesAMissingValue() throws IOException {
         boolean crashed = true;
         for (int operation = 1; crashed; operation++) {

@@ -18,6 +18,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -26,7 +27,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Runs the shell {@linkplain Example examples} of each page in one bash, in an empty directory, with the packaged
  * programs. Every command must succeed, and a {@code console} block must show the real output.
  */
-@Tag("full")
 final class ShellExamplesIT {
     private static final String NEXT = "=== next example\n";
 
@@ -81,7 +81,18 @@ final class ShellExamplesIT {
 
     @ParameterizedTest
     @MethodSource("pages")
+    @Tag("full")
     void everyExampleRuns(String page) throws Exception {
+        runPage(page);
+    }
+
+    @Test
+    @Tag("gate")
+    void theRecipesOfDataModellingRun() throws Exception {
+        runPage("docs/develop/modelling.md");
+    }
+
+    private void runPage(String page) throws Exception {
         List<Example> examples = Example.of(page, "sh", "console");
         int[] ports = new int[SERVERS_MAX];
         for (int i = 0; i < ports.length; i++) {

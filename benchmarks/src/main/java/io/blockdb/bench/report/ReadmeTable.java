@@ -18,20 +18,35 @@ import io.blockdb.bench.servers.ServerPart;
 import io.blockdb.bench.servers.ServersPart;
 import io.blockdb.bench.servers.Step;
 import io.blockdb.bench.servers.VerifiedPart;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
-/** The one table of the README. The choice of rows is fixed, so a run cannot drop a loss. */
+/**
+ * The one table of the README. The choice of rows is fixed, so a run cannot drop a loss. Each ratio is the quotient of
+ * the two medians in its row, so that a reader can reproduce it.
+ */
 record ReadmeTable(Results longEngine, Results server, Results cluster, Results longCluster, Results verified) {
     /** The name in its marker. */
     static final String NAME = "readme";
 
-    /** The name in the marker of the table that compares the same rows with the baseline. */
+    /** The name in the marker of the table that compares the main figures with the baseline. */
     static final String BASELINE = "readme-baseline";
 
     /** @param variant what follows the baseline's name in the system that corresponds to {@code own} */
     private record Line(String title, Measured row, Figure figure, String own, String rival, String variant) {
+        Line titled(String other) {
+            return new Line(other, row, figure, own, rival, variant);
+        }
+
+        /** The quotient of the medians: above 1 if {@code own} is better, and NaN if either was not measured. */
+        double quotient() {
+            double quotient = row.median(own, figure) / row.median(rival, figure);
+            return figure == PER_SECOND ? quotient : 1 / quotient;
+        }
+
         Optional<String> baseline() {
             return row.systems().stream()
                     .filter(Baseline::isBaseline)
@@ -41,19 +56,16 @@ record ReadmeTable(Results longEngine, Results server, Results cluster, Results 
     }
 
     String text() {
-        String table = new Table<>(lines(), Line::title)
+        String table = new Table<>(headlines(), Line::title)
                 .column("BlockDB", line -> line.row.text(line.own, line.figure))
                 .column("compared with", line -> line.rival + ": " + line.row.text(line.rival, line.figure))
-                .column(
-                        "ratio",
-                        line -> Figures.ratio(
-                                line.row.gain(line.own, line.rival, line.figure).median()))
+                .column("ratio", line -> Figures.ratio(line.quotient()))
                 .text();
         return table
                 + Tables.origin(Map.of(
                         "embedded", longEngine,
                         "one server", server,
-                        "64 connections to three members", cluster,
+                        "puts to three members", cluster,
                         "latency", longCluster,
                         "proofs", verified));
     }
@@ -73,6 +85,29 @@ record ReadmeTable(Results longEngine, Results server, Results cluster, Results 
                 .text();
     }
 
+    /** The rows of the README, whose titles state their conditions. Two rows give the range of the cluster's puts. */
+    private List<Line> headlines() {
+        List<Line> puts = Stream.of(Step.PUT_ALONE, Step.PUT_16, Step.PUT_64, Step.PUT_256)
+                .map(this::clusterPuts)
+                .sorted(Comparator.comparingDouble(Line::quotient))
+                .toList();
+        Line worst = puts.get(0);
+        Line best = puts.get(puts.size() - 1);
+        String rate = longCluster.facts().getOrDefault("puts a second", Figures.NONE);
+        return List.of(
+                embedded(load(1) + ", in unsynced batches", LongEnginePart.LOAD, PER_SECOND, WRITE_ONCE),
+                embedded(
+                        "bytes on disk for a record, not yet compressed",
+                        LongEnginePart.SPACE,
+                        Figure.BYTES,
+                        WRITE_ONCE),
+                redisGets().titled("one server: Redis gets a second, 64 connections"),
+                withProof("verified writes a second, 16 threads", VerifiedPart.WRITE),
+                worst.titled(worst.title + ", the worst of four loads (" + worst.row.title() + ")"),
+                best.titled(best.title + ", the best of them (" + best.row.title() + ")"),
+                latency("p99, at " + rate + " puts a second with TLS", Figure.P99_MICROS));
+    }
+
     private List<Line> lines() {
         return List.of(
                 embedded(load(0.25), LongEnginePart.EARLY_LOAD, PER_SECOND, WRITE_ONCE),
@@ -80,24 +115,32 @@ record ReadmeTable(Results longEngine, Results server, Results cluster, Results 
                 embedded("the longest batch of that load", LongEnginePart.LONGEST_BATCH, Figure.MICROS, WRITE_ONCE),
                 embedded("bytes on disk for a record", LongEnginePart.SPACE, Figure.BYTES, WRITE_ONCE),
                 embedded("calls a second, half gets and half updates", Mix.A.title(), PER_SECOND, VERSIONED),
-                new Line(
-                        "one server: gets a second by the Redis protocol",
-                        new Measured(server, ServerPart.BESIDE_REDIS, Step.GET_64.title()),
-                        PER_SECOND,
-                        ServerPart.RESP,
-                        ServerPart.REDIS,
-                        Protocol.RESP.name()),
+                redisGets(),
                 withProof("proved gets a second, beside a writer", VerifiedPart.PROVED_GET + VerifiedPart.BESIDE),
                 withProof("verified writes a second", VerifiedPart.WRITE),
-                new Line(
-                        "three members: puts a second",
-                        new Measured(cluster, BESIDE_ETCD, Step.PUT_64.title()),
-                        PER_SECOND,
-                        ServersPart.GRPC,
-                        ETCD,
-                        Protocol.GRPC.name()),
+                clusterPuts(Step.PUT_64),
                 latency("median", Figure.P50_MICROS),
                 latency("p99", Figure.P99_MICROS));
+    }
+
+    private Line redisGets() {
+        return new Line(
+                "one server: gets a second by the Redis protocol",
+                new Measured(server, ServerPart.BESIDE_REDIS, Step.GET_64.title()),
+                PER_SECOND,
+                ServerPart.RESP,
+                ServerPart.REDIS,
+                Protocol.RESP.name());
+    }
+
+    private Line clusterPuts(Step step) {
+        return new Line(
+                "three members: puts a second",
+                new Measured(cluster, BESIDE_ETCD, step.title()),
+                PER_SECOND,
+                ServersPart.GRPC,
+                ETCD,
+                Protocol.GRPC.name());
     }
 
     /** The title for the first part of the load. */

@@ -18,6 +18,7 @@ import io.blockdb.bench.servers.Step;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -189,12 +190,38 @@ class ReportTest {
         assertTrue(report().contains("| puts in batches of 1,000 | 300 | 150 | 225 | 100 | 2.00 | 3.00 |\n"));
 
         String readme = Files.readString(directory.resolve("README.md"));
-        assertTrue(readme.contains("default table | 225 | RocksDB: 150 | 1.50 |\n"), readme);
-        assertTrue(readme.contains("bytes on disk for a record | 200 | RocksDB: 100 | 0.50 |\n"), readme);
-        assertTrue(readme.contains("p99 | 4 ms | etcd: 1 ms | 0.25 |\n\nMeasured at commit new"), readme);
+        assertTrue(readme.contains("unsynced batches | 225 | RocksDB: 150 | 1.50 |\n"), readme);
+        assertTrue(readme.contains("not yet compressed | 200 | RocksDB: 100 | 0.50 |\n"), readme);
+        assertTrue(readme.contains("with TLS | 4 ms | etcd: 1 ms | 0.25 |\n\nMeasured at commit new"), readme);
         String plot = Files.readString(directory.resolve("internals/performance/long-engine.svg"));
         assertTrue(plot.contains("'186.7,90.0 298.3,220.0 410.0,155.0'"), "the rate falls to 0: " + plot);
         assertTrue(plot.contains("'606.7,220.0 830.0,122.5'"), "an empty second has no latency: " + plot);
+    }
+
+    @Test
+    void theReadmeGivesTheRangeOfTheClustersPutsAsQuotientsOfItsColumns() throws IOException {
+        List<Sample> samples = new ArrayList<>();
+        Map<Step, Double> factors = Map.of(Step.PUT_ALONE, 1.0, Step.PUT_16, 0.5, Step.PUT_64, 2.0, Step.PUT_256, 3.0);
+        // The medians are equal at a factor of 1, but the median of the rounds' ratios is 2.
+        double[] own = {100, 200, 400};
+        double[] etcd = {400, 100, 200};
+        factors.forEach((step, factor) -> {
+            for (int i = 0; i < own.length; i++) {
+                samples.add(puts(step, ServersPart.GRPC, i + 1, factor * own[i]));
+                samples.add(puts(step, ServersPart.ETCD, i + 1, etcd[i]));
+            }
+        });
+        save("cluster", "new", samples.toArray(Sample[]::new));
+
+        report();
+
+        String readme = Files.readString(directory.resolve("README.md"));
+        assertTrue(readme.contains("worst of four loads (puts, 16 connections) | 100 | etcd: 200 | 0.50 |"), readme);
+        assertTrue(readme.contains("best of them (puts, 256 connections) | 600 | etcd: 200 | 3.00 |"), readme);
+    }
+
+    private static Sample puts(Step step, String system, int round, double rate) {
+        return new Sample(ServersPart.BESIDE_ETCD, step.title(), system, round, Map.of(Figure.PER_SECOND, rate));
     }
 
     private static Sample fixedRate(String group, String system, double p99, Figure other, double value) {
@@ -268,8 +295,8 @@ class ReportTest {
 
         assertTrue(
                 pages.contains(
-                        "p99 | – | etcd: – | – |\n\nMeasured at commit c on host c, JDK 17 (64 connections to three members),"
-                                + " and at commit b on host b, JDK 17 (one server), and at commit a on host a, JDK 17 (proofs).\n"),
+                        "TLS | – | etcd: – | – |\n\nMeasured at commit b on host b, JDK 17 (one server), and at commit a on host a,"
+                                + " JDK 17 (proofs), and at commit c on host c, JDK 17 (puts to three members).\n"),
                 pages);
         assertTrue(
                 pages.contains("HTTP | – | – |\n\nMeasured at commit b on host b, JDK 17 (one server),"

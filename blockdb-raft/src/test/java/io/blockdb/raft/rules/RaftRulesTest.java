@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** No fault makes a member violate a {@link Rule}. CONTRIBUTING.md lists the properties that choose the cases. */
+/** No fault makes a member violate a {@link Rule}. docs/internals/testing.md lists the properties that choose cases. */
 @ExtendWith(HookingClassLoader.WithHooks.class)
 @Tag("gate")
 final class RaftRulesTest {

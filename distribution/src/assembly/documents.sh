@@ -3,7 +3,7 @@ set -e
 target=$1
 cd "$(dirname "$0")/../../.."
 rm -rf "$target"
-for file in *.md docs/*.md docs/*/*.md docs/*/*/*.md; do
+for file in *.md docs/*.md docs/*/*.md docs/*/*/*.md clients/*/README.md; do
     mkdir -p "$target/$(dirname "$file")"
-    sed -E 's,\[([^]]*)\]\((\.\./)*(blockdb-[a-z]+|benchmarks|clients|distribution|examples|system-tests|test-support)(/[^)]*)?\),\1,g' "$file" >"$target/$file"
+    sed -E 's,\[([^]]*)\]\((\.\./)*(blockdb-[a-z]+|benchmarks|distribution|examples|system-tests|test-support)(/[^)]*)?\),\1,g' "$file" >"$target/$file"
 done

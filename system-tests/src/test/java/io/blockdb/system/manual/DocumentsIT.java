@@ -24,6 +24,15 @@ final class DocumentsIT {
     }
 
     @Test
+    void theManualLinksToThePackagedManualsOfTheClients() throws Exception {
+        String contents = Files.readString(DISTRIBUTION.resolve("docs/README.md"));
+        for (String manual : List.of("clients/js/README.md", "clients/python/README.md")) {
+            assertTrue(Files.exists(DISTRIBUTION.resolve(manual)), manual);
+            assertTrue(contents.contains("](../" + manual + ")"), manual);
+        }
+    }
+
+    @Test
     void theCheckPageKnowsThePageOfThisRelease() throws Exception {
         assertTrue(Files.readString(DISTRIBUTION.resolve("check.html"))
                 .contains(EvidencePage.current().hash().toString()));

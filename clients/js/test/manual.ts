@@ -6,13 +6,13 @@ import { describe, test } from "node:test";
 import { fork, run, single } from "./servers.js";
 import { Front } from "./support.js";
 
-/** Runs the js blocks of a page as one program, and returns what it prints. */
-async function runBlocks(page: string): Promise<string> {
+/** Runs the js blocks of a page as one program, with the public key in `keyFile`, and returns what it prints. */
+async function runBlocks(page: string, keyFile: string): Promise<string> {
   const { url, keys } = await single;
   const text = await readFile(`${process.env.BLOCKDB_SOURCES}/${page}`, "utf8");
   const program = [...text.matchAll(/^```js\n(.*?)^```$/gms)].map((block) => block[1]).join("\n");
   await mkdir("target", { recursive: true });
-  await writeFile("target/served.vkey", keys);
+  await writeFile(keyFile, keys);
   await writeFile("example.mjs", program.replaceAll("http://localhost:8080", url));
   return (await run(process.execPath, ["example.mjs"])).stdout;
 }
@@ -20,13 +20,13 @@ async function runBlocks(page: string): Promise<string> {
 describe("the manual", { timeout: 120_000 }, () => {
   test("the examples of the client's README run", async () => {
     assert.match(
-      await runBlocks("clients/js/README.md"),
+      await runBlocks("clients/js/README.md", "target/served.vkey"),
       /^paid 120 EUR \{"version":1.*\nbob\n.*'100'.*\n75\nada .*\n1 false \[.*\ntrue\n2026-03\/001 120\ntrue\n5 live\n$/s,
     );
   });
 
   test("the examples of the tutorial run", async () => {
-    await runBlocks("docs/tutorial.md");
+    await runBlocks("docs/tutorial.md", "served.vkey");
   });
 
   test("a page of another origin writes and reads verified in Chromium", async (t) => {

@@ -34,7 +34,7 @@ import org.eclipse.jetty.util.BufferUtil;
 final class ForwardedRequestConnector extends LocalConnector implements LedgerRequestForwarder.Http {
     /**
      * The request header by which the forwarding member declares that it can fetch a response in chunks. Releases up to
-     * 0.2.0 omit it, and need the whole response at once.
+     * 0.2.0 omit it, and need the whole response at once, which the memory budget does not count.
      */
     static final String IN_PARTS = "X-BlockDB-Parts: true";
 

@@ -7,6 +7,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Savepoint;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -180,6 +181,23 @@ record OutboxTable(DataSource source) {
                 }
             }
         });
+    }
+
+    /**
+     * Returns the source's id as a connection in an open transaction sees it, or 0 if there is none or it cannot be
+     * read. The savepoint keeps PostgreSQL from aborting the transaction if the table is missing.
+     */
+    static long sourceId(Connection connection) throws SQLException {
+        Savepoint before = connection.setSavepoint();
+        try {
+            return lastMove(connection).source();
+        } catch (SQLException e) {
+            if (!String.valueOf(e.getSQLState()).startsWith("42")) {
+                throw e;
+            }
+            connection.rollback(before);
+            return 0;
+        }
     }
 
     private static LastMove lastMove(Connection connection) throws SQLException {

@@ -11,6 +11,7 @@ import io.blockdb.db.JsonObjects;
 import io.blockdb.service.SourceRecords;
 import io.blockdb.service.SourceRecords.RelayPeriod;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -54,6 +55,9 @@ final class RowComparison {
      */
     private final Map<String, List<String>> unrecorded = new TreeMap<>();
 
+    /** The keys, by table, whose change is left out because their record was erased. */
+    private final Map<String, List<String>> withheld = new TreeMap<>();
+
     private boolean columnsDiffer;
 
     private RowComparison(Backend ledger) {
@@ -71,7 +75,7 @@ final class RowComparison {
         RowComparison comparison = new RowComparison(ledger);
         transaction.changes().forEach(change -> comparison.compare(change, records.get(change.key())));
         Author author = comparison.withWarning(transaction.author());
-        comparison.addGaps(row.id());
+        comparison.addGaps(row.id(), transaction.time());
         transaction.compared().forEach((table, since) -> {
             RelayPeriod period = RelayPeriod.between(since, transaction.time());
             Key key = Markers.key(period.key(RelayPeriod.COMPARED_PREFIX, table, row.id()));
@@ -92,6 +96,10 @@ final class RowComparison {
         } else if (stored.value() != null) {
             if (!isRowBefore(change, ColumnHashes.of(stored.value()))) {
                 add(differing, change.key());
+                if (change.mixed() && Arrays.equals(stored.value(), after)) {
+                    // The other transaction has already recorded this content under its own user.
+                    return;
+                }
             } else if (Arrays.equals(stored.value(), after)) {
                 return;
             } else if (after != null) {
@@ -103,6 +111,7 @@ final class RowComparison {
         } else {
             // The record was erased. Skip the write, because the SQL row may still contain the erased data.
             note("withheld", change.key());
+            add(withheld, change.key());
         }
     }
 
@@ -121,8 +130,12 @@ final class RowComparison {
 
     private boolean isRowBefore(RowChange change, ColumnHashes recorded) {
         ColumnHashes before = change.before();
-        if (before == null || change.mixed() || !before.agreesWith(recorded)) {
+        if (before == null || change.mixed()) {
             return false;
+        } else if (!before.agreesWith(recorded)) {
+            boolean converted = before.formerlyAgreesWith(recorded);
+            columnsDiffer |= converted && change.after() != null;
+            return converted;
         }
         columnsDiffer |= change.after() != null && (before.hasValueBeyond(recorded) || recorded.hasValueBeyond(before));
         return true;
@@ -150,21 +163,42 @@ final class RowComparison {
      * Adds a recording gap to the batch for each table with unrecorded changes. The gap starts when the table's last
      * full comparison began, because that comparison would have found any earlier change. Without a comparison, the gap
      * starts at the Unix epoch.
+     *
+     * <p>A withheld change is missing from the ledger too, so it also gets a gap. Its time is known, but the gap starts
+     * up to a day earlier: readers merge the gaps that share a start, and an erased row may be edited very often.
+     *
+     * @param time when the transaction committed in the source
      */
-    private void addGaps(String id) {
+    private void addGaps(String id, Instant time) {
         unrecorded.forEach((table, keys) -> {
             if (!awaitsLoad(table)) {
                 differing.computeIfAbsent(table, unused -> new ArrayList<>()).addAll(keys);
             }
         });
-        differing.forEach((table, keys) -> {
-            RelayPeriod gap = RelayPeriod.since(
-                    lastComparison(table).map(RelayPeriod::from).orElse(0L), Instant.now());
-            Map<String, Object> value = new HashMap<>(gap.fields());
-            value.put("keys", keys);
-            writes.add(new Write(
-                    Markers.key(gap.key(RelayPeriod.GAP_PREFIX, table, id)), JsonObjects.toBytes(value), null));
+        withheld.forEach((table, keys) -> {
+            if (!differing.containsKey(table)) {
+                long day = micros(time.truncatedTo(ChronoUnit.DAYS));
+                long compared = startOfLastComparison(table);
+                addGap(table, compared > day && compared <= micros(time) ? compared : day, id, "withheld", keys);
+            }
         });
+        differing.forEach((table, keys) -> addGap(table, startOfLastComparison(table), id, "keys", keys));
+    }
+
+    private void addGap(String table, long fromMicros, String id, String field, List<String> keys) {
+        RelayPeriod gap = RelayPeriod.since(fromMicros, Instant.now());
+        Map<String, Object> value = new HashMap<>(gap.fields());
+        value.put(field, keys);
+        writes.add(
+                new Write(Markers.key(gap.key(RelayPeriod.GAP_PREFIX, table, id)), JsonObjects.toBytes(value), null));
+    }
+
+    private long startOfLastComparison(String table) {
+        return lastComparison(table).map(RelayPeriod::from).orElse(0L);
+    }
+
+    private static long micros(Instant time) {
+        return ChronoUnit.MICROS.between(Instant.EPOCH, time);
     }
 
     /**

@@ -80,6 +80,9 @@ record RowTransaction(Author author, Instant time, List<RowChange> changes, Map<
                 Map.of("table", change.key().table(), "key", change.key().text()));
         if (change.before() != null) {
             fields.put("before", change.before().byColumn());
+            if (change.before().former() != null) {
+                fields.put("former", change.before().former().byColumn());
+            }
         }
         if (change.after() != null) {
             fields.put("after", change.after());
@@ -107,9 +110,10 @@ record RowTransaction(Author author, Instant time, List<RowChange> changes, Map<
     }
 
     private static RowChange change(ContentFields row) {
+        ColumnHashes former = row.has("former") ? new ColumnHashes(row.texts("former"), null) : null;
         return new RowChange(
                 row.key(),
-                row.has("before") ? new ColumnHashes(row.texts("before")) : null,
+                row.has("before") ? new ColumnHashes(row.texts("before"), former) : null,
                 row.has("after") ? row.text("after") : null,
                 row.isTrue("mixed"),
                 row.has("revision") ? row.number("revision") : null);

@@ -164,7 +164,7 @@ class RowOutboxTest {
         relay("cid", change("1", "{'a':2}", null));
         relay("dan", change("1", null, "{'a':3}"));
         assertEquals(List.of("dan#", "cid#", "ann#"), authors("1"));
-        assertEquals(List.of(), breaks());
+        assertEquals(1, breaks().size(), "the ledger lacks the withheld edit");
     }
 
     @Test
@@ -192,7 +192,7 @@ class RowOutboxTest {
                 assertThrows(LedgerException.class, () -> move(erasing)).reason());
         move();
         assertEquals(List.of("ann#"), authors("1"));
-        assertEquals(List.of(), breaks());
+        assertEquals(1, breaks().size());
     }
 
     @Test
@@ -215,13 +215,60 @@ class RowOutboxTest {
         assertEquals(List.of(), breaks());
     }
 
+    private static RowChange converted(String before, String former, String after) {
+        ColumnHashes earlier = ColumnHashes.of(json(former).getBytes(UTF_8));
+        ColumnHashes present = ColumnHashes.of(json(before).getBytes(UTF_8));
+        return RowChange.of(Key.of("bills", "1"), new ColumnHashes(present.byColumn(), earlier), json(after));
+    }
+
+    @Test
+    void aFormerRepresentationIsNoGapAndHidesNone() throws Exception {
+        openLoaded("embedded");
+        relay("ann", change("1", null, "{'a':'16400'}"));
+        relay("bob", converted("{'a':'text','b':1}", "{'a':'16400'}", "{'a':'16400','b':2}"));
+        assertEquals(List.of(), breaks());
+        relay("cid", converted("{'a':'text','b':9}", "{'a':'16400'}", "{'a':'text','b':3}"));
+        assertEquals(List.of("cid#" + MARK, "bob#may include a migration", "ann#"), authors("1"));
+        assertEquals(1, breaks().size());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"embedded", "served", "sharded"})
+    void foreignWritesAreAGapUntilTheNextComparison(String kind) throws Exception {
+        openLoaded(kind);
+        relay("ann", change("1", "{'a':1}", "{'a':2}"));
+        assertFalse(outbox.hasForeignWrites("bills"));
+        outbox.addForeignWrites(List.of("bills"));
+        move();
+        assertTrue(outbox.hasForeignWrites("bills"));
+        assertEquals(
+                List.of(Key.of("bills", "1")),
+                List.copyOf(outbox.next("bills", null, 5).keySet()));
+        outbox.addComparison(List.of("bills"), Instant.now());
+        move();
+        assertFalse(outbox.hasForeignWrites("bills"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"embedded", "served", "verifying", "sharded"})
+    void aLeaseHasOneHolderUntilItExpires(String kind) throws Exception {
+        open(kind);
+        Duration hour = Duration.ofHours(1);
+        assertTrue(outbox.tryLease("bills", "first", hour));
+        assertFalse(outbox.tryLease("bills", "second", hour));
+        assertTrue(outbox.tryLease("others", "second", hour));
+        assertTrue(outbox.tryLease("bills", "first", Duration.ZERO));
+        assertTrue(outbox.tryLease("bills", "second", hour));
+        assertFalse(outbox.tryLease("bills", "first", hour));
+    }
+
     @Test
     void aRowWithoutARecordIsAGapOnlyAfterTheInitialLoad() throws Exception {
         open("embedded");
         relay("ann", change("1", "{'a':1}", "{'a':2}"));
         assertEquals(List.of("ann#" + MARK), authors("1"));
         assertTrue(breaks().get(0).contains("initial load"), breaks()::toString);
-        assertFalse(outbox.wasCompared("bills"));
+        assertFalse(outbox.lastCompared("bills").isPresent());
         outbox.addComparison(List.of("bills"), Instant.now());
         move();
         assertEquals(List.of(), breaks());

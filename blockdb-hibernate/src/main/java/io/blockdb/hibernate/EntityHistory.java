@@ -1,8 +1,10 @@
 package io.blockdb.hibernate;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockdb.base.Internal;
 import io.blockdb.db.JsonObjects;
 import io.blockdb.hibernate.events.Recorder;
+import io.blockdb.hibernate.events.RelayTables;
 import io.blockdb.hibernate.events.SettingIntegrator;
 import io.blockdb.hibernate.mapping.Choice;
 import io.blockdb.hibernate.sql.RecordedTable;
@@ -11,12 +13,16 @@ import io.blockdb.records.LedgerException;
 import io.blockdb.records.Outbox;
 import io.blockdb.records.Records;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -42,9 +48,24 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 public final class EntityHistory implements AutoCloseable {
-    private final Ledger ledger;
-    private final Outbox outbox;
-    private final Recorder recorder;
+    private static final String SWITCHED_OFF = "the history is switched off with blockdb.enabled=false";
+
+    /**
+     * What a history consists of unless it is switched off.
+     *
+     * @param interval the time between scheduled reconciliations, or null for none
+     */
+    private record Parts(
+            Ledger ledger,
+            Outbox outbox,
+            Recorder recorder,
+            @Nullable Duration interval) {}
+
+    /** Null if the history is switched off. */
+    private final @Nullable Parts parts;
+
+    /** Supplies a problem with the source of users, or null if there is none. */
+    private volatile Supplier<@Nullable String> userProblem = () -> null;
 
     @GuardedBy("this")
     private @Nullable Delivery delivery;
@@ -58,10 +79,21 @@ public final class EntityHistory implements AutoCloseable {
      *
      * @param lag the age of the oldest change that may not have reached the ledger yet
      * @param loaded whether the initial load, which records the rows that already existed, is complete for all tables
-     * @param problem a description of what is blocking delivery or the initial load, or null if nothing is
+     * @param problem a description of what is blocking delivery, the initial load or a scheduled reconciliation, or of
+     *     why changes or their users go unrecorded; null if there is no problem
+     * @param reconciled when the last reconciliation or the initial load ended, on any instance of the application;
+     *     null until the initial load is complete. A run on another instance appears within a minute
      */
     public record Status(
-            Duration lag, boolean loaded, @Nullable String problem) {}
+            Duration lag,
+            boolean loaded,
+            @Nullable String problem,
+            @Nullable Instant reconciled) {
+        /** Creates a status without the time of a reconciliation. */
+        public Status(Duration lag, boolean loaded, @Nullable String problem) {
+            this(lag, loaded, problem, null);
+        }
+    }
 
     /**
      * Builds an {@link EntityHistory}, and selects the entities and columns that it records. Tables and columns are
@@ -72,7 +104,9 @@ public final class EntityHistory implements AutoCloseable {
         private final Ledger ledger;
         private final Set<String> entities = new HashSet<>();
         private final Set<String> excluded = new HashSet<>();
+        private final Set<String> included = new HashSet<>();
         private final Map<String, String> tables = new HashMap<>();
+        private @Nullable Duration interval;
 
         private Builder(DataSource source, Ledger ledger) {
             this.source = Objects.requireNonNull(source, "source");
@@ -99,6 +133,31 @@ public final class EntityHistory implements AutoCloseable {
         }
 
         /**
+         * Records columns although their names suggest a secret, and silences the warning about a recorded column such
+         * as {@code reset_key}. Name a column together with its table, as in {@code parcel.pin}.
+         */
+        public Builder include(String... names) {
+            included.addAll(List.of(names));
+            return this;
+        }
+
+        /**
+         * Schedules {@link EntityHistory#reconcile} to run in the background, whenever the given time has passed since
+         * the last reconciliation ended. If several instances of the application set this, one of them runs it. By
+         * default, nothing is scheduled.
+         *
+         * @throws IllegalArgumentException if the interval is shorter than a second
+         */
+        public Builder reconcileEvery(Duration interval) {
+            if (interval.compareTo(Duration.ofSeconds(1)) < 0) {
+                throw new IllegalArgumentException("blockdb.reconcile-every must be at least a second, but is "
+                        + interval + ". Give it a unit, as in 24h");
+            }
+            this.interval = interval;
+            return this;
+        }
+
+        /**
          * Sets the name of the ledger table that records an SQL table. By default, it has the same name as the SQL
          * table.
          */
@@ -118,15 +177,42 @@ public final class EntityHistory implements AutoCloseable {
                 throw new IllegalStateException(
                         "no entity is chosen: name those that get a history in blockdb.entities");
             }
-            return new EntityHistory(
-                    source, ledger, new Choice(Set.copyOf(entities), Set.copyOf(excluded), Map.copyOf(tables)));
+            Choice choice =
+                    new Choice(Set.copyOf(entities), Set.copyOf(excluded), Set.copyOf(included), Map.copyOf(tables));
+            Outbox outbox = Outbox.of(source, ledger);
+            return new EntityHistory(new Parts(ledger, outbox, new Recorder(outbox.rows(), choice), interval));
         }
     }
 
-    private EntityHistory(DataSource source, Ledger ledger, Choice choice) {
-        this.ledger = ledger;
-        this.outbox = Outbox.of(source, ledger);
-        this.recorder = new Recorder(outbox.rows(), choice);
+    private EntityHistory(@Nullable Parts parts) {
+        this.parts = parts;
+    }
+
+    private Parts parts() {
+        if (parts == null) {
+            throw new IllegalStateException(SWITCHED_OFF + ", so it cannot be read");
+        }
+        return parts;
+    }
+
+    /**
+     * Returns a history that records nothing and cannot be read, for the Spring Boot auto-configuration.
+     *
+     * @hidden
+     */
+    @Internal
+    public static EntityHistory switchedOff() {
+        return new EntityHistory(null);
+    }
+
+    /**
+     * Lets the Spring Boot auto-configuration add a problem with the logins to the {@link #status}.
+     *
+     * @hidden
+     */
+    @Internal
+    public void reportUserProblems(Supplier<@Nullable String> problem) {
+        userProblem = problem;
     }
 
     /**
@@ -146,7 +232,7 @@ public final class EntityHistory implements AutoCloseable {
      * Building the factory fails if its mapping cannot be recorded.
      */
     public Map<String, Object> settings() {
-        return Map.of(SettingIntegrator.SETTING, recorder);
+        return parts == null ? Map.of() : Map.of(SettingIntegrator.SETTING, parts.recorder());
     }
 
     /**
@@ -157,7 +243,9 @@ public final class EntityHistory implements AutoCloseable {
      *     closed
      */
     public void start() {
-        started();
+        if (parts != null) {
+            started();
+        }
     }
 
     private synchronized Delivery started() {
@@ -165,12 +253,14 @@ public final class EntityHistory implements AutoCloseable {
             throw new IllegalStateException("the EntityHistory is closed");
         }
         if (delivery == null) {
+            Recorder recorder = parts().recorder();
             List<RecordedTable> tables = recorder.tables()
                     .orElseThrow(
                             () -> new IllegalStateException(
                                     "no EntityManagerFactory is recorded: build one with the"
                                             + " EntityHistory's settings first. In Spring, it must use the primary DataSource"));
-            delivery = Delivery.start(outbox, tables);
+            delivery = Delivery.start(
+                    parts().outbox(), tables, recorder.relayTables().orElseThrow(), parts().interval());
         }
         return delivery;
     }
@@ -185,10 +275,13 @@ public final class EntityHistory implements AutoCloseable {
      * transaction's locks.
      *
      * @throws LedgerException if the SQL database or the ledger fails, or if an error blocks the relay for more than a
-     *     minute. A later call starts again from the beginning
+     *     minute. A later call starts again from the beginning. With {@link LedgerException.Reason#REFUSED} if rows may
+     *     be hidden: by row-level security, on a replica, or in another tenant's database or schema
      */
     public void reconcile() {
-        started().reconcile();
+        if (parts != null) {
+            started().reconcile();
+        }
     }
 
     /**
@@ -200,13 +293,13 @@ public final class EntityHistory implements AutoCloseable {
      *     this name
      */
     public Records<Map<String, @Nullable Object>> records(String table) {
-        List<String> names = recorder.tables().orElse(List.of()).stream()
+        List<String> names = parts().recorder().tables().orElse(List.of()).stream()
                 .map(RecordedTable::name)
                 .toList();
         if (!names.isEmpty() && !names.contains(table)) {
             throw new IllegalArgumentException("the recorded tables are " + names + ", not '" + table + "'");
         }
-        return ledger.records(table, JsonObjects::toBytes, JsonObjects::parse);
+        return parts().ledger().records(table, JsonObjects::toBytes, JsonObjects::parse);
     }
 
     /**
@@ -214,7 +307,18 @@ public final class EntityHistory implements AutoCloseable {
      * suitable for health checks.
      */
     public synchronized Status status() {
-        return delivery == null ? new Status(Duration.ZERO, false, "the relay is not started") : delivery.status();
+        if (delivery == null) {
+            return new Status(Duration.ZERO, false, parts == null ? SWITCHED_OFF : "the relay is not started");
+        }
+        Status status = delivery.status();
+        String foreign = parts().recorder().relayTables().orElseThrow().problem();
+        // A scheduled reconciliation that was refused already quotes the problem with foreign writes.
+        boolean quoted =
+                foreign != null && status.problem() != null && status.problem().endsWith(foreign);
+        String problems = Stream.of(status.problem(), quoted ? null : foreign, userProblem.get())
+                .filter(Objects::nonNull)
+                .collect(Collectors.joining(". Also, "));
+        return new Status(status.lag(), status.loaded(), problems.isEmpty() ? null : problems, status.reconciled());
     }
 
     /**
@@ -225,11 +329,17 @@ public final class EntityHistory implements AutoCloseable {
     public void close() {
         Delivery running;
         synchronized (this) {
+            if (closed) {
+                return;
+            }
             closed = true;
             running = delivery;
         }
         if (running != null) {
             running.close();
+        }
+        if (parts != null) {
+            parts.recorder().relayTables().ifPresent(RelayTables::release);
         }
     }
 }

@@ -8,6 +8,7 @@ import io.blockdb.client.rows.RowChange;
 import io.blockdb.client.rows.RowKeys;
 import io.blockdb.client.rows.RowOutbox;
 import io.blockdb.client.rows.StoredRecord;
+import io.blockdb.hibernate.events.RelayTables;
 import io.blockdb.hibernate.sql.Product.Lock;
 import io.blockdb.hibernate.sql.Queries;
 import io.blockdb.hibernate.sql.RecordedTable;
@@ -16,6 +17,7 @@ import io.blockdb.hibernate.sql.TableReader;
 import io.blockdb.records.LedgerException;
 import java.sql.SQLException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -47,6 +49,7 @@ final class Reconciliation {
     private static final int UNRELAYED_MAX = 2000;
 
     private final RowOutbox outbox;
+    private final RelayTables relayTables;
     private final Runnable check;
     private final Runnable pause;
     private int unrelayed;
@@ -61,8 +64,9 @@ final class Reconciliation {
      * @param check is called before each page
      * @param pause sleeps briefly; it is called repeatedly while waiting for the relay or for a locked row
      */
-    Reconciliation(RowOutbox outbox, Runnable check, Runnable pause) {
+    Reconciliation(RowOutbox outbox, RelayTables relayTables, Runnable check, Runnable pause) {
         this.outbox = outbox;
+        this.relayTables = relayTables;
         this.check = check;
         this.pause = pause;
     }
@@ -72,7 +76,7 @@ final class Reconciliation {
      * were fully compared.
      */
     void run(List<RecordedTable> tables) {
-        tables.forEach(this::requireAllRowsVisible);
+        requireComparable(tables);
         Instant began = Instant.now();
         // Drain the outbox first. An undelivered change could make a stale record look correct, or change the record
         // version on which a delete is conditional.
@@ -88,19 +92,29 @@ final class Reconciliation {
         awaitRelay();
     }
 
+    /** Throws unless the calling thread's connections see the current state of all rows of the relay's tables. */
+    void requireComparable(List<RecordedTable> tables) {
+        tables.forEach(this::requireAllRowsVisible);
+    }
+
     /**
      * Throws if row-level security may hide rows of the table. A hidden row would look deleted, so its record would be
      * deleted too.
      */
     private void requireAllRowsVisible(RecordedTable table) {
         if (transact(table, (reader, queries) -> table.hasHiddenRows(queries))) {
-            throw new LedgerException(
-                    LedgerException.Reason.REFUSED,
-                    "the rows of " + table.name()
-                            + " cannot be compared with their records, because row-level security may hide"
-                            + " some. Build the EntityHistory with a data source whose user has BYPASSRLS",
-                    null);
+            throw refusal(
+                    table,
+                    "row-level security may hide some."
+                            + " Build the EntityHistory with a data source whose user has BYPASSRLS");
         }
+    }
+
+    private static LedgerException refusal(RecordedTable table, String reason) {
+        return new LedgerException(
+                LedgerException.Reason.REFUSED,
+                "the rows of " + table.name() + " cannot be compared with their records, because " + reason,
+                null);
     }
 
     private void awaitRelay() {
@@ -115,9 +129,24 @@ final class Reconciliation {
         }
     }
 
+    /**
+     * Runs a step in its own transaction. Each connection is checked first, because a routing data source may choose
+     * another target each time, and the rows that a replica or another tenant lacks would look deleted.
+     */
     private <T> T transact(RecordedTable table, Step<T> step) {
         return outbox.transact("compare the rows of " + table.name(), connection -> {
             Queries queries = new Queries(connection, 0);
+            if (table.isReadOnly(queries)) {
+                throw refusal(
+                        table,
+                        "the connection reaches a replica or is read-only."
+                                + " Reconcile with the primary, and outside any read-only transaction");
+            } else if (!relayTables.contain(table, table.location(queries), connection)) {
+                throw refusal(
+                        table,
+                        "the connection reaches another database or schema than the relay's."
+                                + " Call reconcile on a thread without a tenant");
+            }
             return step.run(table.reader(queries), queries);
         });
     }
@@ -169,7 +198,7 @@ final class Reconciliation {
      */
     private static boolean differs(Row row, @Nullable StoredRecord record) {
         return record == null
-                || (record.value() != null && !ColumnHashes.of(record.value()).equals(row.hashes()));
+                || (record.value() != null && !ColumnHashes.of(record.value()).equals(ColumnHashes.of(row.fields())));
     }
 
     /**
@@ -179,7 +208,7 @@ final class Reconciliation {
     private Set<String> send(RecordedTable table, List<List<String>> keys) {
         return transact(table, (reader, queries) -> {
             Map<String, Row> rows = reader.isByOwner()
-                    ? read(reader, queries, lockOwners(reader, queries, keys), Lock.NONE)
+                    ? read(reader, queries, lockOwners(table, reader, queries, keys), Lock.NONE)
                     : read(reader, queries, keys, Lock.SKIP);
             outbox.add(
                     queries.connection(),
@@ -192,11 +221,11 @@ final class Reconciliation {
     }
 
     /**
-     * Locks the entity rows that own the given collection records, without waiting. Returns the keys whose owner is now
-     * locked, or does not exist.
+     * Locks the entity rows that own the given collection records, and in PostgreSQL the records themselves,
+     * without waiting. Returns the keys whose owner is now locked, or does not exist.
      */
-    private static List<List<String>> lockOwners(TableReader reader, Queries queries, List<List<String>> keys)
-            throws SQLException {
+    private static List<List<String>> lockOwners(
+            RecordedTable table, TableReader reader, Queries queries, List<List<String>> keys) throws SQLException {
         Set<String> busy = new HashSet<>();
         for (RecordedTable owners : reader.owners()) {
             Set<String> locked =
@@ -204,7 +233,14 @@ final class Reconciliation {
             busy.addAll(read(owners.reader(queries), queries, keys, Lock.NONE).keySet());
             busy.removeAll(locked);
         }
-        return keys.stream().filter(key -> !busy.contains(RowKeys.join(key))).toList();
+        List<List<String>> locked = new ArrayList<>();
+        for (List<String> key : keys) {
+            String recordKey = RowKeys.join(key);
+            if (!busy.contains(recordKey) && (!reader.knowsOwnRows() || table.lockRecord(queries, recordKey, false))) {
+                locked.add(key);
+            }
+        }
+        return locked;
     }
 
     /** Scans the ledger table, and adds a delete to the outbox for each record whose SQL row no longer exists. */
@@ -217,7 +253,7 @@ final class Reconciliation {
                 return;
             }
             last = List.copyOf(records.keySet()).get(records.size() - 1);
-            unrelayed += transact(table, (reader, queries) -> deleteVanished(reader, queries, records));
+            unrelayed += transact(table, (reader, queries) -> deleteVanished(table, reader, queries, records));
         }
     }
 
@@ -225,7 +261,7 @@ final class Reconciliation {
      * Adds a delete to the outbox for each of the given records that has no SQL row, and returns their number. A record
      * whose key is hashed or is not valid UTF-8 is kept, because its row cannot be looked up.
      */
-    private int deleteVanished(TableReader reader, Queries queries, Map<Key, StoredRecord> records)
+    private int deleteVanished(RecordedTable table, TableReader reader, Queries queries, Map<Key, StoredRecord> records)
             throws SQLException {
         Map<String, RowChange> vanished = new LinkedHashMap<>();
         records.forEach((key, record) -> {
@@ -238,6 +274,14 @@ final class Reconciliation {
                 .flatMap(text -> reader.parse(text).stream())
                 .toList();
         vanished.keySet().removeAll(read(reader, queries, possible, Lock.NONE).keySet());
+        if (!vanished.isEmpty() && (relayTables.problem() != null || outbox.hasForeignWrites(table.name()))) {
+            throw refusal(
+                    table,
+                    "the application has also written to another database or schema, and the record '"
+                            + vanished.keySet().iterator().next()
+                            + "' may belong to a row there. Record this table under a new name with blockdb.tables,"
+                            + " or delete the records that have no row with blockdb-cli delete");
+        }
         outbox.add(queries.connection(), Author.NONE, List.copyOf(vanished.values()));
         return vanished.size();
     }

@@ -21,6 +21,7 @@
  *   <li>A row stays locked from its first read until the commit. The two reads therefore differ only by that
  *       transaction's writes, and the changes to each record enter the outbox in commit order. The few cases in which a
  *       concurrently inserted row cannot be locked are recorded as gaps; see "Locks" in docs/develop/spring.md.
+ *       A rollback to a savepoint can release the lock; {@code RowTrace} handles that.
  *   <li>Keys and values are always read from the SQL row, never taken from an entity object.
  *   <li>The application's transactions never contact the ledger.
  * </ul>

@@ -1,6 +1,7 @@
 package io.blockdb.hibernate;
 
 import static io.blockdb.testing.Await.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -17,6 +18,7 @@ import jakarta.persistence.EntityManager;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -29,13 +31,26 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.hibernate.SessionFactory;
 import org.hibernate.cfg.Configuration;
+import org.junit.jupiter.api.function.Executable;
 
 /** An application with plain Hibernate and an embedded ledger. */
 final class Application implements AutoCloseable {
     static final ThreadLocal<String> USER = new ThreadLocal<>();
     static final String MARK = "may include earlier changes";
 
-    final HikariDataSource source = new HikariDataSource();
+    /** If set, the thread's connections go to this URL instead of the pool, as with a routing data source. */
+    final ThreadLocal<String> route = new ThreadLocal<>();
+
+    /** Prepares or wraps each connection that is handed out. */
+    volatile UnaryOperator<Connection> onConnect = connection -> connection;
+
+    final HikariDataSource source = new HikariDataSource() {
+        @Override
+        public Connection getConnection() throws SQLException {
+            return onConnect.apply(
+                    route.get() == null ? super.getConnection() : DriverManager.getConnection(route.get()));
+        }
+    };
     final BlockDb db;
     final Ledger ledger;
     EntityHistory history;
@@ -99,6 +114,22 @@ final class Application implements AutoCloseable {
         } finally {
             USER.remove();
         }
+    }
+
+    /** Runs some work with the calling thread's connections routed to another URL. */
+    void routed(String url, Executable work) throws Throwable {
+        route.set(url);
+        try {
+            work.execute();
+        } finally {
+            route.remove();
+        }
+    }
+
+    /** Writes a record as an earlier release has relayed it. */
+    void recordFormerly(String table, String key, String json) {
+        ledger.records(table, (String text) -> text.getBytes(UTF_8), bytes -> new String(bytes, UTF_8))
+                .put(key, json);
     }
 
     /** Runs a statement, and returns the texts in the rows of its result. */

@@ -3,16 +3,22 @@ package io.blockdb.hibernate;
 import static io.blockdb.hibernate.Application.MARK;
 import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.hibernate.Shop.Article;
 import io.blockdb.hibernate.Shop.Invoice;
 import io.blockdb.proof.Sha256;
+import io.blockdb.records.LedgerException;
 import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
+import jakarta.persistence.CollectionTable;
 import jakarta.persistence.Column;
+import jakarta.persistence.ElementCollection;
 import jakarta.persistence.Embeddable;
 import jakarta.persistence.EmbeddedId;
 import jakarta.persistence.Entity;
@@ -20,25 +26,44 @@ import jakarta.persistence.EntityManager;
 import jakarta.persistence.EnumType;
 import jakarta.persistence.Enumerated;
 import jakarta.persistence.Id;
+import jakarta.persistence.JoinColumn;
 import jakarta.persistence.Lob;
 import jakarta.persistence.SecondaryTable;
 import jakarta.persistence.Table;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.math.BigDecimal;
 import java.nio.file.Path;
+import java.sql.Blob;
+import java.sql.Clob;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.DayOfWeek;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
+import java.util.Set;
 import java.util.TimeZone;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import javax.sql.rowset.serial.SerialBlob;
+import javax.sql.rowset.serial.SerialClob;
+import org.hibernate.annotations.SoftDelete;
+import org.hibernate.annotations.SoftDeleteType;
+import org.hibernate.type.YesNoConverter;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -61,6 +86,9 @@ abstract class DatabaseContract {
     abstract String setTimeZone(String offset);
 
     abstract Triggers triggers();
+
+    /** Creates another, empty database, and returns its URL. */
+    abstract String otherDatabase(String name) throws SQLException;
 
     @BeforeEach
     void open() throws Exception {
@@ -92,7 +120,7 @@ abstract class DatabaseContract {
     void endAllDeadlocks() {}
 
     /** Runs a transaction in another thread, and waits for its commit. If it needed a lock of the caller, the test would time out. */
-    private void meanwhile(String user, Consumer<EntityManager> work) {
+    void meanwhile(String user, Consumer<EntityManager> work) {
         CompletableFuture.runAsync(() -> app.as(user, work), task -> new Thread(task).start())
                 .join();
     }
@@ -215,6 +243,252 @@ abstract class DatabaseContract {
         assertEquals(List.of("bob: customer=kept id=2"), app.changes("invoice", "2"));
         assertEquals(List.of(), app.changes("invoice", "3"));
         app.assertWhole("invoice");
+    }
+
+    /** Writes and flushes, and then undoes that, which releases the locks. */
+    static void undone(EntityManager entities, Runnable work) {
+        entities.createNativeQuery("SAVEPOINT undone").executeUpdate();
+        work.run();
+        entities.flush();
+        entities.createNativeQuery("ROLLBACK TO SAVEPOINT undone").executeUpdate();
+        entities.clear();
+    }
+
+    @Test
+    void aWriterAfterARollbackToASavepointKeepsItsChanges() throws Exception {
+        app.boot(Shop.ENTITIES).load();
+        app.as("ann", entities -> List.of(1, 2, 3).forEach(id -> entities.persist(new Invoice(id, "Acme"))));
+        app.as("bob", entities -> {
+            undone(entities, () -> {
+                entities.find(Invoice.class, 1L).customer = "undone";
+                entities.find(Invoice.class, 2L).customer = "undone";
+                entities.remove(entities.find(Invoice.class, 3L));
+            });
+            meanwhile(
+                    "cid",
+                    other -> List.of(1L, 2L, 3L).forEach(id -> other.find(Invoice.class, id).amount = BigDecimal.TEN));
+            entities.find(Invoice.class, 2L).customer = "kept";
+        });
+        assertEquals(List.of("ann: customer=Acme id=1", "cid: amount=10.00"), app.changes("invoice", "1"));
+        assertEquals(
+                List.of("ann: customer=Acme id=2", "cid: amount=10.00", "bob: customer=kept"),
+                app.changes("invoice", "2"));
+        assertEquals(List.of("ann: customer=Acme id=3", "cid: amount=10.00"), app.changes("invoice", "3"));
+        app.assertWhole("invoice");
+    }
+
+    @Test
+    void nobodyIsBlamedForTheSameColumnOrCollectionAfterARollbackToASavepoint() throws Exception {
+        app.boot(Shop.ENTITIES).load();
+        app.as("ann", entities -> {
+            List.of(1, 2, 3).forEach(id -> entities.persist(new Invoice(id, "Acme")));
+            entities.find(Invoice.class, 1L).notes.addAll(List.of("a", "b"));
+        });
+        app.as("bob", entities -> {
+            undone(entities, () -> {
+                List.of(1L, 2L, 3L).forEach(id -> entities.find(Invoice.class, id).customer = "undone");
+                entities.find(Invoice.class, 1L).notes.remove("a");
+            });
+            meanwhile("cid", other -> {
+                other.find(Invoice.class, 1L).customer = "of cid";
+                other.find(Invoice.class, 1L).notes.remove("b");
+            });
+            assertDoesNotThrow(() -> app.sql("UPDATE invoice SET customer = 'of eve' WHERE id = 2"));
+            assertDoesNotThrow(() -> app.sql("DELETE FROM invoice WHERE id = 3"));
+        });
+        app.history.reconcile();
+        assertEquals(List.of("ann: customer=Acme id=1", "cid: customer=of cid"), app.changes("invoice", "1"));
+        assertEquals(List.of("ann: invoice=1 words=[a, b]", "cid: words=[a]"), app.changes("note", "1"));
+        for (String key : List.of("2", "3")) {
+            List<String> changes = app.changes("invoice", key);
+            assertTrue(changes.size() == 2 && !changes.get(1).startsWith("bob:"), changes::toString);
+        }
+    }
+
+    @Test
+    void anotherTenantCommitsWithAGapAndWithoutRecords() throws Throwable {
+        app.boot(Shop.ENTITIES).load();
+        app.as("ann", entities -> entities.persist(new Invoice(1, "of the north")));
+        String south = otherDatabase("south");
+        app.routed(south, () -> {
+            app.configuration(Shop.ENTITIES, "create").buildSessionFactory().close();
+            String message =
+                    assertThrows(LedgerException.class, app.history::reconcile).getMessage();
+            assertTrue(message.contains("without a tenant"), message);
+            assertNull(app.history.status().problem());
+            app.as("bea", entities -> entities.persist(new Invoice(1, "of the south")));
+            app.as("bea", entities -> entities.find(Invoice.class, 1L).notes.add("paid"));
+            assertEquals(List.of(List.of("paid")), app.sql("SELECT words FROM note"));
+        });
+        app.as("bob", entities -> entities.find(Invoice.class, 1L).amount = BigDecimal.ONE);
+        assertEquals(List.of("ann: customer=of the north id=1", "bob: amount=1.00"), app.changes("invoice", "1"));
+        assertEquals(List.of(), app.changes("note", "1"));
+        assertEquals(
+                List.of(1, 1, 0),
+                List.of(
+                        app.gaps("invoice").size(),
+                        app.gaps("note").size(),
+                        app.gaps("line").size()));
+        assertTrue(String.valueOf(app.history.status().problem()).contains("[invoice] in another database"));
+        assertEquals(
+                LedgerException.Reason.REFUSED,
+                assertThrows(LedgerException.class, app.history::reconcile).reason());
+    }
+
+    @Entity(name = "Upload")
+    @Table(name = "upload")
+    static class Upload {
+        @Id
+        long id;
+
+        String name = "scan";
+
+        @Lob
+        @Column(length = 100_000_000)
+        Blob content;
+
+        @Lob
+        @Column(length = 100_000_000)
+        Clob transcript;
+
+        @Column(length = 100_000_000)
+        byte[] preview;
+
+        @Column(length = 100_000_000)
+        String summary;
+
+        @ElementCollection
+        @CollectionTable(name = "page", joinColumns = @JoinColumn(name = "upload"))
+        @Lob
+        @Column(name = "image", length = 100_000_000)
+        List<byte[]> pages = new ArrayList<>();
+    }
+
+    private static Object recorded(String text) {
+        byte[] utf8 = text.getBytes(UTF_8);
+        return text.length() <= 32_768
+                ? text
+                : Map.of("sha256", HexFormat.of().formatHex(Sha256.create().digest(utf8)), "bytes", (long) utf8.length);
+    }
+
+    /** Wraps a JDBC object and those that it returns, to note the length of the longest value that is fetched. */
+    private static <T> T watched(Class<T> type, Object target, AtomicInteger longest) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, args) -> {
+            try {
+                Object result = method.invoke(target, args);
+                if (result instanceof PreparedStatement || result instanceof ResultSet) {
+                    return watched(method.getReturnType(), result, longest);
+                }
+                int length =
+                        result instanceof byte[] bytes ? bytes.length : result instanceof String s ? s.length() : 0;
+                longest.accumulateAndGet(length, Math::max);
+                return result;
+            } catch (InvocationTargetException e) {
+                throw e.getCause();
+            }
+        }));
+    }
+
+    /** The sizes lie around those at which a value becomes a digest, is no longer fetched whole, and needs pieces. */
+    @Test
+    void largeValuesKeepTheirDigestsAndAreNotFetchedWhole() throws Exception {
+        app.boot(List.of(Upload.class)).load();
+        Random random = new Random(1);
+        for (int size : List.of(0, 16_383, 40_000, 131_072, 131_073, 4 << 20, 5_000_001)) {
+            byte[] bytes = new byte[size];
+            random.nextBytes(bytes);
+            String text = "a\uD83D\uDE00\u20AC".repeat(size / 8) + "b".repeat(size % 8);
+            for (boolean first : List.of(true, false)) {
+                // One large value in each statement stays below the packet size of MariaDB.
+                app.as("ann", entities -> {
+                    Upload upload = new Upload();
+                    upload.id = 2L * size + (first ? 0 : 1);
+                    if (first) {
+                        upload.content = assertDoesNotThrow(() -> new SerialBlob(bytes));
+                        upload.summary = text;
+                        upload.pages.addAll(List.of(bytes, new byte[] {-1}));
+                    } else {
+                        upload.transcript = assertDoesNotThrow(() -> new SerialClob(text.toCharArray()));
+                        upload.preview = bytes;
+                    }
+                    entities.persist(upload);
+                });
+            }
+            Object binary = recorded("\\x" + HexFormat.of().formatHex(bytes));
+            Map<String, Object> one =
+                    app.versions("upload", "" + 2L * size).get(0).value();
+            Map<String, Object> two =
+                    app.versions("upload", "" + (2L * size + 1)).get(0).value();
+            assertEquals(
+                    List.of(recorded(text), recorded(text), binary),
+                    List.of(one.get("summary"), two.get("transcript"), two.get("preview")));
+            if (size > 0) {
+                assertEquals(binary, one.get("content"));
+                assertEquals(Set.of(binary, "\\xff"), Set.copyOf((List<?>)
+                        app.versions("page", "" + 2L * size).get(0).value().get("image")));
+            }
+        }
+        AtomicInteger longest = new AtomicInteger();
+        app.onConnect = connection -> watched(Connection.class, connection, longest);
+        app.assertWhole("upload", "page");
+        assertTrue(longest.get() <= 4 << 20, longest::toString);
+    }
+
+    @Entity(name = "Post")
+    @Table(name = "post")
+    @SoftDelete
+    static class Post {
+        @Id
+        long id;
+
+        @ElementCollection
+        @CollectionTable(name = "topic", joinColumns = @JoinColumn(name = "post"))
+        @Column(name = "name")
+        Set<String> topics = new HashSet<>();
+
+        @ElementCollection
+        @CollectionTable(name = "reader", joinColumns = @JoinColumn(name = "post"))
+        @Column(name = "name", nullable = false)
+        @SoftDelete(strategy = SoftDeleteType.ACTIVE, converter = YesNoConverter.class)
+        Set<String> readers = new HashSet<>();
+    }
+
+    @Test
+    void theSoftDeletedRowsOfACollectionAreRecordedAsDeleted() throws Exception {
+        app.boot(List.of(Post.class)).load();
+        app.as("ann", entities -> {
+            Post post = new Post();
+            post.topics.addAll(List.of("a", "b"));
+            post.readers.addAll(List.of("x", "y"));
+            entities.persist(post);
+        });
+        app.as("bob", entities -> {
+            entities.find(Post.class, 0L).topics.remove("a");
+            entities.find(Post.class, 0L).readers.remove("x");
+        });
+        app.as("cid", entities -> entities.find(Post.class, 0L).topics.add("c"));
+        app.assertWhole("post", "topic", "reader");
+        app.as("dan", entities -> entities.remove(entities.find(Post.class, 0L)));
+        assertEquals(List.of("ann: deleted=false id=0", "dan: deleted=true"), app.changes("post", "0"));
+        assertEquals(
+                List.of("ann: name=[a, b] post=0", "bob: name=[b]", "cid: name=[b, c]", "dan: DELETED"),
+                app.changes("topic", "0"));
+        assertEquals(List.of("ann: name=x post=0", "bob: DELETED"), app.changes("reader", "0/x"));
+        app.assertWhole("post", "topic", "reader");
+    }
+
+    @Test
+    void aScheduledReconciliationFindsABulkDelete() throws Exception {
+        app.boot(
+                        Shop.ENTITIES,
+                        choice -> choice.entities("Article").reconcileEvery(Duration.ofSeconds(1)),
+                        "create-drop")
+                .load();
+        Instant loaded = app.history.status().reconciled();
+        app.as("ann", entities -> entities.persist(new Article("a")));
+        app.as("bob", entities -> entities.createQuery("delete from Article").executeUpdate());
+        await(() -> app.changes("article", "a"), List.of("ann: code=a price=0", ": DELETED")::equals);
+        await(app.history::status, status -> status.reconciled().isAfter(loaded) && status.problem() == null);
     }
 
     @Test

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
+import io.blockdb.client.rows.RowOutbox;
 import io.blockdb.hibernate.Shop.Article;
 import io.blockdb.hibernate.Shop.Invoice;
 import io.blockdb.records.LedgerException;
@@ -22,7 +23,9 @@ import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -105,11 +108,15 @@ class EntityHistoryTest {
         app.as("ann", entities -> entities.persist(new Invoice(1, "Jane Doe")));
         long sequence = app.versions("invoice", "1").get(0).sequence();
         app.db.awaitErased(app.db.erase(TableName.of("invoice"), "1".getBytes(UTF_8), sequence, "asked", ""));
-        app.as("bob", entities -> entities.find(Invoice.class, 1L).amount = BigDecimal.ONE);
         app.assertWhole("invoice");
+        for (BigDecimal amount : List.of(BigDecimal.ONE, BigDecimal.TEN)) {
+            app.as("bob", entities -> entities.find(Invoice.class, 1L).amount = amount);
+        }
+        assertEquals(Recording.Kind.GAP, app.gaps("invoice").get(0).kind());
+        app.history.reconcile();
         app.as("cid", entities -> entities.remove(entities.find(Invoice.class, 1L)));
         assertEquals(List.of("ann: ERASED", "cid: DELETED"), app.changes("invoice", "1"));
-        app.assertWhole("invoice");
+        app.assertWhole("note");
     }
 
     @Test
@@ -231,6 +238,66 @@ class EntityHistoryTest {
                         "bob: customer=Acme Ltd"),
                 app.changes("invoices", "1"));
         app.assertWhole("invoices");
+    }
+
+    /** The lease stands for an instance that is reconciling, and then for one that has crashed while it did. */
+    @Test
+    void aScheduledReconciliationWaitsForAnotherInstancesLease() throws Exception {
+        List<Class<?>> entities = List.of(Article.class);
+        app.boot(entities, choice -> choice.entities("Article"), "create").load();
+        app.as("ann", session -> session.persist(new Article("a")));
+        app.sql("DELETE FROM article");
+        Instant loaded = app.history.status().reconciled();
+        RowOutbox other = Outbox.of(app.source, app.ledger).rows();
+        assertTrue(other.tryLease("article", "other", Duration.ofHours(1)));
+        AtomicInteger connections = new AtomicInteger();
+        app.boot(entities, choice -> choice.entities("Article").reconcileEvery(Duration.ofSeconds(1)), "none")
+                .load();
+        app.onConnect = connection -> {
+            if (Thread.currentThread().getName().equals("blockdb-reconciliation")) {
+                connections.incrementAndGet();
+            }
+            return connection;
+        };
+        // Each attempt checks one connection before it asks for the lease.
+        await(connections::get, attempts -> attempts >= 2);
+        assertEquals(List.of("ann: code=a price=0"), app.changes("article", "a"));
+        assertEquals(loaded, app.history.status().reconciled());
+
+        assertTrue(other.tryLease("article", "other", Duration.ZERO));
+        await(app.history::status, status -> status.reconciled().isAfter(loaded));
+        assertEquals(List.of("ann: code=a price=0", ": DELETED"), app.changes("article", "a"));
+        assertFalse(other.tryLease("article", "other", Duration.ofHours(1)));
+    }
+
+    @Test
+    void aScheduledReconciliationThatFailsIsAProblemUntilOneSucceeds() throws Exception {
+        app.boot(
+                        List.of(Article.class),
+                        choice -> choice.entities("Article").reconcileEvery(Duration.ofSeconds(1)),
+                        "create")
+                .load();
+        app.sql("ALTER TABLE article RENAME TO away");
+        await(app.history::status, status -> String.valueOf(status.problem()).startsWith("the scheduled"));
+        Instant last = app.history.status().reconciled();
+        app.sql("ALTER TABLE away RENAME TO article");
+        await(
+                app.history::status,
+                status -> status.problem() == null && status.reconciled().isAfter(last));
+    }
+
+    @Test
+    void sqlOfTheSameTransactionAfterAFlushIsItsUsersChange() throws Exception {
+        app.boot(Shop.ENTITIES).load();
+        app.as("ann", entities -> entities.persist(new Invoice(1, "Acme")));
+        app.as("bob", entities -> {
+            entities.find(Invoice.class, 1L).customer = "Acme Ltd";
+            entities.createQuery("update Invoice set amount = 5").executeUpdate();
+        });
+        assertEquals(
+                "bob: amount=5.00 customer=Acme Ltd",
+                app.changes("invoice", "1").get(1));
+        app.assertWhole("invoice");
     }
 
     @Test

@@ -3,12 +3,14 @@ package io.blockdb.hibernate;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.blockdb.hibernate.Shop.Address;
 import io.blockdb.hibernate.Shop.Invoice;
 import jakarta.persistence.CascadeType;
 import jakarta.persistence.CollectionTable;
 import jakarta.persistence.Column;
+import jakarta.persistence.Convert;
 import jakarta.persistence.ElementCollection;
 import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
@@ -16,6 +18,8 @@ import jakarta.persistence.IdClass;
 import jakarta.persistence.Inheritance;
 import jakarta.persistence.InheritanceType;
 import jakarta.persistence.JoinColumn;
+import jakarta.persistence.JoinTable;
+import jakarta.persistence.ManyToMany;
 import jakarta.persistence.ManyToOne;
 import jakarta.persistence.OneToMany;
 import jakarta.persistence.OrderColumn;
@@ -23,20 +27,27 @@ import jakarta.persistence.SecondaryTable;
 import jakarta.persistence.Table;
 import jakarta.persistence.Version;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.hibernate.MappingException;
+import org.hibernate.Session;
+import org.hibernate.SessionFactory;
 import org.hibernate.annotations.ListIndexBase;
 import org.hibernate.annotations.OnDelete;
 import org.hibernate.annotations.OnDeleteAction;
 import org.hibernate.annotations.SQLDelete;
 import org.hibernate.annotations.SoftDelete;
 import org.hibernate.annotations.Subselect;
+import org.hibernate.annotations.TenantId;
+import org.hibernate.cfg.Configuration;
+import org.hibernate.type.YesNoConverter;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -228,6 +239,164 @@ class MappingTest {
         app.assertWhole("invoice");
     }
 
+    @Entity(name = "Talk")
+    static class Talk {
+        @Id
+        long id;
+
+        @ElementCollection
+        @CollectionTable(name = "slide", joinColumns = @JoinColumn(name = "session_id"))
+        List<String> slides = new ArrayList<>();
+    }
+
+    @Entity(name = "Attendee")
+    static class Attendee {
+        @Id
+        long id;
+
+        boolean pass;
+
+        @Convert(converter = YesNoConverter.class)
+        Boolean secret;
+
+        String pin = "1234";
+
+        @Column(name = "reset_key")
+        String resetKey;
+
+        @ManyToOne
+        @JoinColumn(name = "session_id")
+        Talk favourite;
+
+        @ManyToMany
+        @JoinTable(
+                name = "booking",
+                joinColumns = @JoinColumn(name = "attendee"),
+                inverseJoinColumns = @JoinColumn(name = "session_id"))
+        Set<Talk> talks = new HashSet<>();
+    }
+
+    private void attend() {
+        app.as("ann", entities -> {
+            Attendee attendee = new Attendee();
+            for (long id : List.of(1L, 2L)) {
+                attendee.favourite = new Talk();
+                attendee.favourite.id = id;
+                attendee.favourite.slides.add("first");
+                entities.persist(attendee.favourite);
+            }
+            attendee.talks.add(attendee.favourite);
+            entities.persist(attendee);
+        });
+    }
+
+    private void moveBooking() {
+        app.as("eve", entities -> {
+            Attendee attendee = entities.find(Attendee.class, 0L);
+            attendee.pass = true;
+            attendee.talks.clear();
+            attendee.talks.add(entities.find(Talk.class, 1L));
+        });
+    }
+
+    @Test
+    void booleansAndForeignKeysToRecordedIdsAreNoSecrets() throws Exception {
+        try (Warnings warnings = new Warnings()) {
+            app.boot(List.of(Talk.class, Attendee.class)).load();
+            assertEquals(
+                    1, warnings.containing("attendee.reset_key is recorded").size());
+        }
+        attend();
+        moveBooking();
+        assertEquals(List.of("ann: id=0 pass=false session_id=2", "eve: pass=true"), app.changes("attendee", "0"));
+        assertTrue(app.versions("attendee", "0").get(0).value().containsKey("secret"));
+        assertEquals(List.of("ann: attendee=0 session_id=[2]", "eve: session_id=[1]"), app.changes("booking", "0"));
+        assertEquals(List.of("ann: session_id=1 slides=[first]"), app.changes("slide", "1"));
+        app.assertWhole("attendee", "booking", "slide");
+    }
+
+    @Test
+    void anIncludedColumnIsRecordedWithoutAWarningButAnUnrecordedIdStaysOut() {
+        try (Warnings warnings = new Warnings()) {
+            app.boot(
+                            List.of(Talk.class, Attendee.class),
+                            choice -> choice.entities("Attendee").include("attendee.pin", "attendee.reset_key"),
+                            "create")
+                    .load();
+            assertEquals(List.of(), warnings.containing("secret"));
+        }
+        attend();
+        assertEquals(List.of("ann: id=0 pass=false pin=1234"), app.changes("attendee", "0"));
+    }
+
+    @Test
+    void columnsThatWereOmittedAsSecretsAppearWithoutBlameOrGap() throws Exception {
+        List<Class<?>> entities = List.of(Talk.class, Attendee.class);
+        app.boot(
+                        entities,
+                        choice -> choice.entities("Attendee", "Talk").exclude("attendee.pass", "booking.session_id"),
+                        "create")
+                .load();
+        attend();
+        app.awaitRelay();
+        app.boot(entities, choice -> choice.entities("Attendee", "Talk"), "none")
+                .load();
+        moveBooking();
+        assertEquals(
+                "eve (may include a migration): pass=true",
+                app.changes("attendee", "0").get(1));
+        assertEquals(
+                List.of("ann: attendee=0", "eve (may include a migration): session_id=[1]"),
+                app.changes("booking", "0"));
+        app.assertWhole("attendee", "booking");
+    }
+
+    @Entity(name = "Memo")
+    static class Memo {
+        @Id
+        long id;
+
+        @TenantId
+        String tenant;
+    }
+
+    private SessionFactory withTenant(EntityHistory history, Map<String, Object> settings) {
+        Configuration configuration = app.configuration(List.of(Memo.class), "create");
+        configuration.getProperties().putAll(history.settings());
+        configuration.getProperties().putAll(settings);
+        return configuration.buildSessionFactory();
+    }
+
+    @Test
+    void tenantsThatShareATableAreRecorded() {
+        app.history =
+                EntityHistory.builder(app.source, app.ledger).entities("Memo").build();
+        app.factory = withTenant(app.history, Map.of());
+        app.load();
+        try (Session session =
+                app.factory.withOptions().tenantIdentifier((Object) "south").openSession()) {
+            session.beginTransaction();
+            session.persist(new Memo());
+            session.getTransaction().commit();
+        }
+        assertEquals(List.of(": id=0 tenant=south"), app.changes("memo", "0"));
+    }
+
+    @Test
+    void aSchemaForEachTenantIsRefused() throws ClassNotFoundException {
+        assumeFalse(org.hibernate.Version.getVersionString().startsWith("6."), "Hibernate 6 has no such mapper");
+        Class<?> type = Class.forName("org.hibernate.context.spi.TenantSchemaMapper");
+        Object mapper =
+                Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, args) -> "PUBLIC");
+        app.history =
+                EntityHistory.builder(app.source, app.ledger).entities("Memo").build();
+        String message = assertThrows(
+                        MappingException.class,
+                        () -> withTenant(app.history, Map.of("hibernate.multi_tenant.schema_mapper", mapper)))
+                .getMessage();
+        assertTrue(message.contains("tenants with their own databases or schemas"), message);
+    }
+
     @Entity(name = "Login")
     @Table(name = "user_sessions")
     static class Login {
@@ -327,6 +496,12 @@ class MappingTest {
         assertRefused("has 'Bill', but the entities are [Article,", choice -> choice.entities("Bill"));
         assertRefused(
                 "has [invoice.costumer]", choice -> choice.entities("Invoice").exclude("invoice.costumer"));
+        assertRefused(
+                "include has [invoice.pin]",
+                choice -> choice.entities("Invoice").include("invoice.pin"));
+        assertRefused(
+                "include has [invoice.password]",
+                choice -> choice.entities("Invoice").include("invoice.password").exclude("invoice.password"));
         assertRefused("are found by [id]", choice -> choice.entities("Invoice").exclude("invoice.id"));
         assertRefused("has [bill]", choice -> choice.entities("Invoice").table("bill", "bills"));
         assertRefused(

@@ -1,11 +1,16 @@
 package io.blockdb.hibernate;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.hibernate.Shop.Article;
+import io.blockdb.records.LedgerException;
 import io.blockdb.testing.SourceServer;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.Statement;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -20,6 +25,10 @@ class MariaDbTest extends DatabaseContract {
     @BeforeAll
     static void start(@TempDir Path folder) throws Exception {
         server = SourceServer.start("MariaDB", folder);
+        try (Connection connection = server.begin();
+                Statement statement = connection.createStatement()) {
+            statement.execute("ALTER DATABASE shop CHARACTER SET utf8mb4");
+        }
     }
 
     @AfterAll
@@ -47,6 +56,24 @@ class MariaDbTest extends DatabaseContract {
     @Override
     Triggers triggers() {
         return Triggers.MYSQL;
+    }
+
+    @Override
+    String otherDatabase(String name) {
+        return url().replace("/shop?", "/" + name + "?");
+    }
+
+    @Test
+    void aReadOnlyServerIsNotReconciled() throws Exception {
+        app.boot(Shop.ENTITIES).load();
+        app.sql("SET GLOBAL read_only = 1");
+        try {
+            assertTrue(assertThrows(LedgerException.class, app.history::reconcile)
+                    .getMessage()
+                    .contains("replica"));
+        } finally {
+            app.sql("SET GLOBAL read_only = 0");
+        }
     }
 
     @Test

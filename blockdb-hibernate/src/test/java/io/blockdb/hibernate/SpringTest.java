@@ -12,9 +12,14 @@ import io.blockdb.server.Server;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.testing.Ports;
 import jakarta.persistence.EntityManagerFactory;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import javax.sql.DataSource;
 import org.hibernate.Version;
 import org.junit.jupiter.api.Tag;
@@ -34,7 +39,10 @@ import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.security.authentication.TestingAuthenticationToken;
+import org.springframework.security.core.AuthenticatedPrincipal;
+import org.springframework.security.core.Authentication;
 import org.springframework.security.core.context.SecurityContextHolder;
+import org.springframework.security.core.userdetails.User;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** The auto-configuration. The project in examples/spring-boot tests it with the starters. */
@@ -69,8 +77,12 @@ class SpringTest {
         }
     }
 
-    private static void save(EntityManagerFactory factory, String user, String code) {
-        SecurityContextHolder.getContext().setAuthentication(new TestingAuthenticationToken(user, ""));
+    private static void save(EntityManagerFactory factory, Object principal, String code) {
+        SecurityContextHolder.getContext()
+                .setAuthentication(
+                        principal instanceof Authentication login
+                                ? login
+                                : new TestingAuthenticationToken(principal, ""));
         try {
             new TransactionTemplate(new JpaTransactionManager(factory))
                     .executeWithoutResult(status -> SharedEntityManagerCreator.createSharedEntityManager(factory)
@@ -143,6 +155,115 @@ class SpringTest {
                 await(history::status, status -> status.loaded() && status.problem() == null);
                 assertEquals("bob", userOf(history, "article", "waiting"));
             }
+        }
+    }
+
+    record Account(long id, String passwordHash) {}
+
+    record Named(String passwordHash) implements AuthenticatedPrincipal {
+        @Override
+        public String getName() {
+            return "auth0|7";
+        }
+    }
+
+    record Id(String text) {
+        @Override
+        public String toString() {
+            return text;
+        }
+    }
+
+    private static Authentication naming(Object principal, String name) {
+        return new TestingAuthenticationToken(principal, "") {
+            private static final long serialVersionUID = 1;
+
+            @Override
+            public String getName() {
+                return name;
+            }
+        };
+    }
+
+    @Test
+    void onlyARealNameBecomesTheAuthor() throws Exception {
+        try (ConfigurableApplicationContext context =
+                run("--blockdb.directory=" + temp, "--blockdb.entities=Article")) {
+            EntityHistory history = context.getBean(EntityHistory.class);
+            EntityManagerFactory factory = context.getBean(EntityManagerFactory.class);
+            Account account = new Account(7, "2a10hash");
+            UUID uuid = UUID.randomUUID();
+            Map<Object, String> named = Map.of(
+                    7L,
+                    "7",
+                    uuid,
+                    uuid.toString(),
+                    "cn=ann,dc=org",
+                    "cn=ann,dc=org",
+                    new Named("2a10hash"),
+                    "auth0|7",
+                    new User("bob", "2a10hash", List.of()),
+                    "bob",
+                    new Id("ann@example.com"),
+                    "ann@example.com",
+                    new Id("Ann Smith"),
+                    "Ann Smith",
+                    naming(account, "google|8"),
+                    "google|8");
+            named.forEach((principal, name) -> {
+                save(factory, principal, name);
+                assertEquals(name, userOf(history, "article", name));
+            });
+            await(history::status, status -> status.loaded() && status.problem() == null);
+            List<Object> nameless = List.of(
+                    account,
+                    new Object(),
+                    new Id("7:2a10hash"),
+                    Map.of("token", "2a10hash"),
+                    naming(account, account.toString()),
+                    new TestingAuthenticationToken(new TestingAuthenticationToken(account, ""), ""));
+            for (int i = 0; i < nameless.size(); i++) {
+                save(factory, nameless.get(i), "nameless" + i);
+                assertEquals("", userOf(history, "article", "nameless" + i), nameless.get(i)::toString);
+            }
+            String health = health(context);
+            assertTrue(health.contains("SpringTest$Account") && health.contains("public String getName()"), health);
+            assertFalse(health.contains("2a10hash"), health);
+        }
+    }
+
+    @Test
+    void switchedOffItNeedsNoSettingsAndWarnsAtEachStart() throws Exception {
+        Path ledger = temp.resolve("unused");
+        for (String setting : List.of("--blockdb.entities=", "--blockdb.directory=" + ledger)) {
+            try (Warnings warnings = new Warnings();
+                    ConfigurableApplicationContext context = run("--blockdb.enabled=false", setting)) {
+                assertEquals(1, warnings.containing("blockdb.enabled is false").size());
+                EntityHistory history = context.getBean(EntityHistory.class);
+                history.reconcile();
+                assertThrows(IllegalStateException.class, () -> history.records("article"));
+                assertTrue(health(context).contains("switched off"), health(context));
+                try (Connection connection = context.getBean(DataSource.class).getConnection();
+                        ResultSet outbox = connection.getMetaData().getTables(null, null, "BLOCKDB%", null)) {
+                    assertFalse(outbox.next());
+                }
+            }
+        }
+        assertFalse(Files.exists(ledger));
+    }
+
+    @Test
+    void theScheduleIsAPropertyAndItsLastRunIsInTheHealthDetails() throws Exception {
+        try (ConfigurableApplicationContext context = run(
+                "--blockdb.directory=" + temp,
+                "--blockdb.entities=Article",
+                "--blockdb.include=article.price",
+                "--blockdb.reconcile-every=1s")) {
+            EntityHistory history = context.getBean(EntityHistory.class);
+            Instant loaded =
+                    await(history::status, EntityHistory.Status::loaded).reconciled();
+            await(history::status, status -> status.reconciled().isAfter(loaded));
+            assertTrue(health(context).contains("reconciled=20"), health(context));
         }
     }
 

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A hash of each column of an SQL row, with which the outbox relay checks whether the ledger's record equals that row.
@@ -16,8 +17,11 @@ import java.util.Map;
  * are never written to the ledger.
  *
  * @param byColumn the hashes by column name, as defined in docs/internals/formats.md
+ * @param former the hashes of the same row in an earlier representation, which the ledger's record may still have;
+ *     null if the two representations agree
  */
-public record ColumnHashes(Map<String, String> byColumn) {
+public record ColumnHashes(
+        Map<String, String> byColumn, @Nullable ColumnHashes former) {
     private static final int HASH_BYTES = 16;
     private static final int NUMBER_LENGTH_MAX = 1000;
     private static final String OF_NULL = hash(Sha256.create(), "null");
@@ -31,7 +35,7 @@ public record ColumnHashes(Map<String, String> byColumn) {
         MessageDigest sha256 = Sha256.create();
         Map<String, String> hashes = new HashMap<>();
         fields.forEach((column, json) -> hashes.put(column, hash(sha256, canonical(json))));
-        return new ColumnHashes(hashes);
+        return new ColumnHashes(hashes, null);
     }
 
     /** Hashes the fields of a stored record. The result is empty if the value is not a JSON object. */
@@ -85,6 +89,17 @@ public record ColumnHashes(Map<String, String> byColumn) {
                 && byColumn.entrySet().stream()
                         .allMatch(column -> column.getValue()
                                 .equals(other.byColumn.getOrDefault(column.getKey(), column.getValue())));
+    }
+
+    /**
+     * Returns whether a record holds this row in its {@link #former} representation. A record with a column that only
+     * the present representation has does not, because the former hashes cannot vouch for that column.
+     */
+    public boolean formerlyAgreesWith(ColumnHashes record) {
+        return former != null
+                && former.agreesWith(record)
+                && record.byColumn.keySet().stream()
+                        .allMatch(column -> former.byColumn.containsKey(column) || !byColumn.containsKey(column));
     }
 
     /** Returns whether this row has a non-null column that the other row lacks. */

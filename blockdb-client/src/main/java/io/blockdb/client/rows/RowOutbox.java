@@ -4,9 +4,12 @@ import io.blockdb.base.Author;
 import io.blockdb.client.Key;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,10 +35,33 @@ public interface RowOutbox {
     void createLedgerTables(List<String> tables);
 
     /**
-     * Returns whether the ledger records a {@linkplain #addComparison comparison} of all of a table's SQL rows with
-     * their records.
+     * Returns when the latest {@linkplain #addComparison comparison} of all of a table's SQL rows with their records
+     * ended, or empty if the ledger records none.
      */
-    boolean wasCompared(String table);
+    Optional<Instant> lastCompared(String table);
+
+    /**
+     * Inserts an outbox row that gives each table a recording gap, because the application has written to a table of
+     * the same name that the relay cannot reach, such as another tenant's.
+     */
+    void addForeignWrites(Collection<String> tables);
+
+    /** Returns whether the ledger has a gap of {@link #addForeignWrites} since the table's last comparison began. */
+    boolean hasForeignWrites(String table);
+
+    /**
+     * Returns the random id that a relay has given to the outbox that a connection reaches, or 0 if it has none or
+     * cannot be read. The connection's transaction stays usable in either case.
+     */
+    long sourceId(Connection connection) throws SQLException;
+
+    /**
+     * Takes or extends a lease in the ledger, and returns false if another holder has it. The lease expires by the
+     * holders' clocks, so it may only prevent duplicate work, and cannot protect an invariant.
+     *
+     * @param name identifies the lease, and has no slash
+     */
+    boolean tryLease(String name, String holder, Duration length);
 
     /** Returns the current end user of the calling thread, or {@link Author#NONE} if there is none. */
     Author author();

@@ -19,6 +19,11 @@ public final class SecretNames {
     private static final Pattern NOT_SECRET =
             Pattern.compile("(is|has)_.*|.*_(at|on|date|time|count|required)|.*secretar.*");
 
+    /** Matches names that often hold a one-time credential, but too often something else to be omitted unasked. */
+    private static final Pattern DOUBTFUL = Pattern.compile("(.*_)?(reset|activation|verification|verify|confirmation"
+            + "|confirm|invite|invitation|recovery|unlock|unsubscribe|remember|refresh|login|security|license|licence"
+            + "|mfa|auth|access)_?(key|code|hash|digest|nonce|answer)");
+
     /** Matches the names of session and token tables, whose primary key is often itself a bearer credential. */
     private static final Pattern TABLE = Pattern.compile(".*(session|token)s?");
 
@@ -36,6 +41,11 @@ public final class SecretNames {
     public static boolean suggestsSecret(String name) {
         return COLUMN.matcher(snakeCase(name)).matches()
                 && !NOT_SECRET.matcher(snakeCase(name)).matches();
+    }
+
+    /** Returns whether a column's name, such as {@code reset_key}, deserves a warning if the column is recorded. */
+    public static boolean mayBeSecret(String name) {
+        return DOUBTFUL.matcher(snakeCase(name)).matches();
     }
 
     /** Converts a name to snake case, so that {@code apiKey} and {@code API key} both become {@code api_key}. */

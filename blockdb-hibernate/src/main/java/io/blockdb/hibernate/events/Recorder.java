@@ -25,6 +25,7 @@ public final class Recorder {
     private final Choice choice;
     private final AtomicBoolean attached = new AtomicBoolean();
     private volatile @Nullable List<RecordedTable> tables;
+    private volatile @Nullable RelayTables relayTables;
 
     public Recorder(RowOutbox outbox, Choice choice) {
         this.outbox = outbox;
@@ -34,6 +35,11 @@ public final class Recorder {
     /** Returns the recorded tables, or an empty optional until the session factory has been built. */
     public Optional<List<RecordedTable>> tables() {
         return Optional.ofNullable(tables);
+    }
+
+    /** Returns what is known about the relay's tables, or an empty optional until the factory has been built. */
+    public Optional<RelayTables> relayTables() {
+        return Optional.ofNullable(relayTables);
     }
 
     /**
@@ -50,13 +56,22 @@ public final class Recorder {
             public void sessionFactoryCreated(SessionFactory created) {
                 RecordedMapping mapping = RecordedMapping.of(metadata, factory, choice);
                 outbox.createSourceTables();
-                listen(factory.getEventEngine().getListenerRegistry(), new WriteListener(mapping, outbox));
+                RelayTables ofRelay = RelayTables.start(outbox, mapping.tables());
+                relayTables = ofRelay;
+                listen(factory.getEventEngine().getListenerRegistry(), new WriteListener(mapping, outbox, ofRelay));
                 tables = mapping.tables();
+            }
+
+            @Override
+            public void sessionFactoryClosed(SessionFactory closed) {
+                relayTables().ifPresent(RelayTables::release);
             }
         });
     }
 
     private static void listen(EventListenerRegistry events, WriteListener listener) {
+        events.getEventListenerGroup(EventType.FLUSH).appendListener(listener);
+        events.getEventListenerGroup(EventType.AUTO_FLUSH).appendListener(listener);
         events.getEventListenerGroup(EventType.POST_INSERT).appendListener(listener);
         events.getEventListenerGroup(EventType.PRE_UPDATE).appendListener(listener);
         events.getEventListenerGroup(EventType.PRE_UPSERT).appendListener(listener);

@@ -1,10 +1,20 @@
 package io.blockdb.hibernate.events;
 
+import io.blockdb.hibernate.sql.Product.Lock;
 import io.blockdb.hibernate.sql.Queries;
+import io.blockdb.hibernate.sql.RecordedTable;
+import io.blockdb.hibernate.sql.Row;
+import io.blockdb.hibernate.sql.Selector;
+import java.sql.SQLException;
+import java.util.Collection;
+import java.util.List;
 
 /** Provides access to the JDBC connection of a Hibernate session's current transaction. */
 interface SessionQueries {
     Queries queries();
+
+    /** Reads the selected rows of a table, and notes which physical table they came from. */
+    List<Row> read(RecordedTable table, Collection<Selector> rows, Lock lock) throws SQLException;
 
     /** Executes Hibernate's pending JDBC batch, so that later queries see the rows that it writes. */
     void sendBatch();

@@ -1,9 +1,7 @@
 package io.blockdb.hibernate.events;
 
-import io.blockdb.client.rows.ColumnHashes;
 import io.blockdb.client.rows.RowChange;
 import io.blockdb.hibernate.sql.Product.Lock;
-import io.blockdb.hibernate.sql.Queries;
 import io.blockdb.hibernate.sql.RecordedTable;
 import io.blockdb.hibernate.sql.Row;
 import io.blockdb.hibernate.sql.Selector;
@@ -16,8 +14,9 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks one transaction's writes to a table in which each SQL row is a ledger record of its own. It locks and reads
@@ -27,17 +26,32 @@ final class TouchedRows {
     private final RecordedTable table;
     private final SessionQueries session;
 
-    /**
-     * Maps each record key to the row's column hashes before the transaction changed it. The optional is empty if the
-     * transaction has inserted the row.
-     */
-    private final Map<String, Optional<ColumnHashes>> before = new LinkedHashMap<>();
+    /** The states of each row that the transaction has locked or inserted, by record key. */
+    private final Map<String, RowTrace> traces = new LinkedHashMap<>();
 
     /**
      * The selectors for the final read before the commit. They cover only rows that this transaction has locked or
      * inserts, so that the read cannot pick up another transaction's changes.
      */
     private final Set<Selector> touched = new LinkedHashSet<>();
+
+    /**
+     * The rows that were locked or inserted since the application last had control after a flush. Any other row may
+     * have lost its lock in a rollback to a savepoint, so it is locked and read again before its next write.
+     */
+    private final Set<Selector> current = new HashSet<>();
+
+    /** The selectors, by record key, of the existing rows that were locked since the last flush. */
+    private final Map<String, Selector> unflushed = new LinkedHashMap<>();
+
+    /** Whether the application has had control after a flush that wrote to this table. */
+    private boolean flushed;
+
+    /** Whether any of the {@link #traces} has the state of its row after a flush. */
+    private boolean hasFlushedStates;
+
+    /** Whether Hibernate may have deleted a row of this table. */
+    private boolean deletes;
 
     private final Set<Selector> inserted = new HashSet<>();
 
@@ -48,7 +62,7 @@ final class TouchedRows {
     private final Set<Selector> unlocked = new LinkedHashSet<>();
 
     /**
-     * The inserted rows that have no entry in {@link #before} yet, because their record keys are known only after they
+     * The inserted rows that have no entry in {@link #traces} yet, because their record keys are known only after they
      * are read from the database.
      */
     private final List<Selector> unread = new ArrayList<>();
@@ -66,9 +80,21 @@ final class TouchedRows {
         for (Selector row : rows) {
             if (touched.add(row)) {
                 inserted.add(row);
+            }
+            if (current.add(row)) {
                 unread.add(row);
             }
         }
+    }
+
+    /** Returns whether the transaction has inserted a row that did not exist before. */
+    boolean isInserted(Selector row) {
+        return inserted.contains(row);
+    }
+
+    /** Notes that Hibernate is about to make a write that can delete rows of this table. */
+    void expectDeletes() {
+        deletes = true;
     }
 
     /**
@@ -76,11 +102,12 @@ final class TouchedRows {
      * because the write may create it. Returns whether the row is new in this transaction.
      */
     boolean lockOrExpect(Selector row) throws SQLException {
-        if (!touched.contains(row)) {
+        if (!current.contains(row)) {
             if (readFirst(List.of(row), false).isEmpty()) {
                 inserted(List.of(row));
             }
             touched.add(row);
+            current.add(row);
         }
         return inserted.contains(row);
     }
@@ -91,7 +118,7 @@ final class TouchedRows {
      * two transactions that then insert into that gap would deadlock.
      */
     void lockSecondary(Selector row) throws SQLException {
-        if (touched.contains(row) || unlocked.contains(row)) {
+        if (current.contains(row) || unlocked.contains(row)) {
             return;
         }
         if (table.locksAbsentRows() && read(List.of(row), Lock.NONE).isEmpty()) {
@@ -102,12 +129,12 @@ final class TouchedRows {
     }
 
     /**
-     * Locks and reads the selected rows that the transaction has not touched yet. Selectors that match no row are
+     * Locks and reads the selected rows that are not known to be locked already. Selectors that match no row are
      * ignored.
      */
     void lock(List<Selector> rows) throws SQLException {
         List<Selector> others =
-                rows.stream().filter(row -> !touched.contains(row)).toList();
+                rows.stream().filter(row -> !current.contains(row)).toList();
         if (!others.isEmpty()) {
             markTouched(readFirst(others, false));
         }
@@ -120,7 +147,10 @@ final class TouchedRows {
 
     private void markTouched(Collection<Row> locked) throws SQLException {
         TableReader reader = table.reader(session.queries());
-        locked.forEach(row -> touched.add(reader.selector(row.key())));
+        for (Row row : locked) {
+            touched.add(reader.selector(row.key()));
+            current.add(reader.selector(row.key()));
+        }
     }
 
     /**
@@ -133,25 +163,66 @@ final class TouchedRows {
         // First resolve the keys of this transaction's own inserts, so that those rows are not mistaken for existing
         // rows. The following query can match them with a different selector, such as their owner or their id in
         // another letter case.
-        if (!unread.isEmpty()) {
-            session.sendBatch();
-            read(unread, Lock.NONE).keySet().forEach(key -> before.putIfAbsent(key, Optional.empty()));
-            unread.clear();
-        }
+        readInserted();
         Map<String, Row> found = read(rows, Lock.WAIT);
         if (many || found.size() < rows.size()) {
             // Repeat the query. If the first query had to wait for a lock, it missed any rows that were inserted
             // meanwhile, and Hibernate's write would still affect those rows.
             found = read(rows, Lock.WAIT);
         }
-        found.forEach((key, row) -> before.putIfAbsent(key, Optional.of(row.hashes())));
+        TableReader reader = table.reader(session.queries());
+        found.forEach((key, row) -> {
+            RowTrace trace = traces.get(key);
+            if (trace == null) {
+                traces.put(key, new RowTrace(row));
+            } else {
+                check(reader, trace, row);
+            }
+            if (!reader.knowsOwnRows()) {
+                unflushed.put(key, reader.selector(row.key()));
+            }
+        });
         return found.values();
     }
 
+    private void readInserted() throws SQLException {
+        if (!unread.isEmpty()) {
+            session.sendBatch();
+            for (String key : read(unread, Lock.NONE).keySet()) {
+                traces.computeIfAbsent(key, unused -> new RowTrace(null)).reinserted();
+            }
+            unread.clear();
+        }
+    }
+
+    /** Keeps the writes of other transactions out of a row's change, after a possible rollback to a savepoint. */
+    private void check(TableReader reader, RowTrace trace, @Nullable Row row) {
+        if (!reader.knowsOwnRows()) {
+            trace.check(row);
+        } else if (row != null && !row.own()) {
+            trace.restartAt(row);
+        } else if (row == null && flushed && !deletes) {
+            trace.mix();
+        }
+    }
+
+    /** Notes that a flush has ended and that the application continues, so that it may roll back to a savepoint. */
+    void afterFlush() throws SQLException {
+        flushed = true;
+        current.clear();
+        if (!unflushed.isEmpty()) {
+            session.sendBatch();
+            Map<String, Row> rows = read(unflushed.values(), Lock.HELD);
+            for (String key : unflushed.keySet()) {
+                Objects.requireNonNull(traces.get(key)).flushed(rows.get(key));
+            }
+            unflushed.clear();
+            hasFlushedStates = true;
+        }
+    }
+
     private Map<String, Row> read(Collection<Selector> rows, Lock lock) throws SQLException {
-        Queries queries = session.queries();
-        TableReader reader = table.reader(queries);
-        return reader.records(reader.read(queries, rows, lock));
+        return table.reader(session.queries()).records(session.read(table, rows, lock));
     }
 
     /**
@@ -159,18 +230,17 @@ final class TouchedRows {
      * deleted.
      */
     List<RowChange> changes() throws SQLException {
+        if (hasFlushedStates) {
+            readInserted();
+        }
         Map<String, Row> after = read(touched, Lock.HELD);
         read(unlocked, Lock.NONE).forEach(after::putIfAbsent);
-        after.keySet().forEach(key -> before.putIfAbsent(key, Optional.empty()));
+        after.keySet().forEach(key -> traces.computeIfAbsent(key, unused -> new RowTrace(null)));
+        TableReader reader = table.reader(session.queries());
         List<RowChange> changes = new ArrayList<>();
-        before.forEach((key, first) -> {
-            Optional<Row> last = Optional.ofNullable(after.get(key));
-            if (first.isPresent() ? !first.equals(last.map(Row::hashes)) : last.isPresent()) {
-                changes.add(RowChange.of(
-                        table.recordKey(key),
-                        first.orElse(null),
-                        last.map(Row::json).orElse(null)));
-            }
+        traces.forEach((key, trace) -> {
+            check(reader, trace, after.get(key));
+            trace.change(table.recordKey(key), after.get(key)).ifPresent(changes::add);
         });
         return changes;
     }

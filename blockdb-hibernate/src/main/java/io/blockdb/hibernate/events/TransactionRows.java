@@ -4,14 +4,25 @@ import io.blockdb.base.Author;
 import io.blockdb.client.rows.RowChange;
 import io.blockdb.client.rows.RowOutbox;
 import io.blockdb.db.find.JointAuthors;
+import io.blockdb.hibernate.sql.Location;
+import io.blockdb.hibernate.sql.Product.Lock;
 import io.blockdb.hibernate.sql.Queries;
 import io.blockdb.hibernate.sql.RecordedTable;
+import io.blockdb.hibernate.sql.Row;
+import io.blockdb.hibernate.sql.Selector;
+import io.blockdb.hibernate.sql.TableReader;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
 import org.hibernate.JDBCException;
 import org.hibernate.engine.jdbc.spi.JdbcCoordinator;
 import org.hibernate.engine.spi.SharedSessionContractImplementor;
@@ -29,8 +40,14 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
     private static final Author SEVERAL = Author.onBehalfOf(JointAuthors.SEVERAL_USERS, null);
 
     private final RowOutbox outbox;
+    private final RelayTables relayTables;
     private final Map<RecordedTable, TouchedRows> rows = new LinkedHashMap<>();
-    private final Map<RecordedTable, TouchedOwners> owners = new LinkedHashMap<>();
+
+    /** Sorted by name, so that all commits take their advisory locks in the same order. */
+    private final Map<RecordedTable, TouchedOwners> owners = new TreeMap<>(Comparator.comparing(RecordedTable::name));
+
+    /** The physical tables from which the transaction has read each table's rows. */
+    private final Map<RecordedTable, Set<Location>> locations = new HashMap<>();
 
     /**
      * The session that made the latest recorded write. This field and {@link #author} are null until the transaction
@@ -39,9 +56,11 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
     private @Nullable SharedSessionContractImplementor session;
 
     private @Nullable Author author;
+    private boolean unflushed;
 
-    TransactionRows(RowOutbox outbox) {
+    TransactionRows(RowOutbox outbox, RelayTables relayTables) {
         this.outbox = outbox;
+        this.relayTables = relayTables;
     }
 
     /**
@@ -52,14 +71,15 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
         Author present = outbox.author();
         author = author == null || author.equals(present) ? present : SEVERAL;
         session = writer;
+        unflushed = true;
     }
 
     TouchedRows of(RecordedTable table) {
         return rows.computeIfAbsent(table, unused -> new TouchedRows(table, this));
     }
 
-    boolean isByOwner(RecordedTable table) throws SQLException {
-        return table.reader(queries()).isByOwner();
+    TableReader reader(RecordedTable table) throws SQLException {
+        return table.reader(queries());
     }
 
     TouchedOwners byOwner(RecordedTable table) {
@@ -75,6 +95,35 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
         return new Queries(
                 jdbc().getLogicalConnection().getPhysicalConnection(),
                 Math.max(0, jdbc().determineRemainingTransactionTimeOutPeriod()));
+    }
+
+    @Override
+    public List<Row> read(RecordedTable table, Collection<Selector> selectors, Lock lock) throws SQLException {
+        Queries queries = queries();
+        List<Row> found = table.reader(queries).read(queries, selectors, lock);
+        Set<Location> seen = locations.computeIfAbsent(table, unused -> new HashSet<>());
+        found.forEach(row -> seen.add(row.location()));
+        return found;
+    }
+
+    /** Returns whether a recorded row was written since the last call of {@link #afterFlush}. */
+    boolean hasUnflushedWrites() {
+        return unflushed;
+    }
+
+    /** Notes that a flush has ended and that the application continues, so that it may roll back to a savepoint. */
+    void afterFlush() {
+        unflushed = false;
+        try {
+            for (TouchedRows table : rows.values()) {
+                table.afterFlush();
+            }
+            for (TouchedOwners table : owners.values()) {
+                table.afterFlush();
+            }
+        } catch (SQLException e) {
+            throw failure("could not read the flushed rows for their history", e);
+        }
     }
 
     @Override
@@ -105,18 +154,37 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
         }
         sendBatch();
         List<RowChange> changes = new ArrayList<>();
+        Set<String> foreign = new HashSet<>();
         try {
-            for (TouchedRows table : rows.values()) {
-                changes.addAll(table.changes());
+            for (Map.Entry<RecordedTable, TouchedRows> table : rows.entrySet()) {
+                collect(table.getKey(), table.getValue().changes(), changes, foreign);
             }
-            for (TouchedOwners table : owners.values()) {
-                changes.addAll(table.changes());
+            for (Map.Entry<RecordedTable, TouchedOwners> table : owners.entrySet()) {
+                collect(table.getKey(), table.getValue().changes(), changes, foreign);
             }
         } catch (SQLException e) {
             throw failure("could not read the changed rows for their history", e);
         }
+        if (!foreign.isEmpty()) {
+            relayTables.addForeignWrites(foreign);
+        }
         outbox.add(queries().connection(), author, changes);
         clear();
+    }
+
+    /** Adds a table's changes to those for the outbox or, if it is not the relay's table, its name to the foreign ones. */
+    private void collect(RecordedTable table, List<RowChange> ofTable, List<RowChange> changes, Set<String> foreign)
+            throws SQLException {
+        if (ofTable.isEmpty()) {
+            return;
+        }
+        for (Location seen : Objects.requireNonNull(locations.get(table))) {
+            if (!relayTables.contain(table, seen, queries().connection())) {
+                foreign.add(table.name());
+                return;
+            }
+        }
+        changes.addAll(ofTable);
     }
 
     @Override
@@ -127,6 +195,8 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
     private void clear() {
         rows.clear();
         owners.clear();
+        locations.clear();
+        unflushed = false;
         session = null;
         author = null;
     }

@@ -4,6 +4,8 @@ import io.blockdb.client.rows.RowOutbox;
 import io.blockdb.hibernate.mapping.CollectionTable;
 import io.blockdb.hibernate.mapping.EntityTable;
 import io.blockdb.hibernate.mapping.RecordedMapping;
+import io.blockdb.hibernate.sql.Selector;
+import io.blockdb.hibernate.sql.TableReader;
 import java.lang.System.Logger.Level;
 import java.lang.ref.WeakReference;
 import java.sql.SQLException;
@@ -20,6 +22,10 @@ import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.engine.spi.CollectionEntry;
 import org.hibernate.engine.spi.SharedSessionContractImplementor;
 import org.hibernate.event.spi.AbstractCollectionEvent;
+import org.hibernate.event.spi.AutoFlushEvent;
+import org.hibernate.event.spi.AutoFlushEventListener;
+import org.hibernate.event.spi.FlushEvent;
+import org.hibernate.event.spi.FlushEventListener;
 import org.hibernate.event.spi.PostInsertEvent;
 import org.hibernate.event.spi.PostInsertEventListener;
 import org.hibernate.event.spi.PreCollectionRecreateEvent;
@@ -45,7 +51,9 @@ import org.hibernate.resource.transaction.spi.TransactionCoordinator;
  * <p>Thread-safe.
  */
 final class WriteListener
-        implements PostInsertEventListener,
+        implements FlushEventListener,
+                AutoFlushEventListener,
+                PostInsertEventListener,
                 PreUpdateEventListener,
                 PreUpsertEventListener,
                 PreDeleteEventListener,
@@ -54,8 +62,12 @@ final class WriteListener
                 PreCollectionRemoveEventListener {
     private static final System.Logger LOG = System.getLogger(WriteListener.class.getName());
 
+    /** The number of stack frames between a flush listener and the commit that has caused the flush, with a margin. */
+    private static final int COMMIT_FRAMES_MAX = 12;
+
     private final RecordedMapping mapping;
     private final RowOutbox outbox;
+    private final RelayTables relayTables;
     private final Set<String> warned = ConcurrentHashMap.newKeySet();
 
     /**
@@ -70,9 +82,41 @@ final class WriteListener
         void run(TransactionRows rows, SharedSessionContractImplementor session) throws SQLException;
     }
 
-    WriteListener(RecordedMapping mapping, RowOutbox outbox) {
+    WriteListener(RecordedMapping mapping, RowOutbox outbox, RelayTables relayTables) {
         this.mapping = mapping;
         this.outbox = outbox;
+        this.relayTables = relayTables;
+    }
+
+    @Override
+    public void onFlush(FlushEvent event) {
+        afterFlush(event);
+    }
+
+    @Override
+    public void onAutoFlush(AutoFlushEvent event) {
+        if (event.isFlushRequired()) {
+            afterFlush(event);
+        }
+    }
+
+    private void afterFlush(FlushEvent event) {
+        SharedSessionContractImplementor session = Objects.requireNonNull(EventSessions.of(event));
+        WeakReference<TransactionRows> known = transactions.get(session.getTransactionCoordinator());
+        TransactionRows rows = known == null ? null : known.get();
+        if (rows != null && rows.hasUnflushedWrites() && !isFlushOfCommit()) {
+            rows.afterFlush();
+        }
+    }
+
+    /**
+     * Returns whether the current flush is part of a commit, so that no rollback to a savepoint can follow it. Only the
+     * call stack tells. If Hibernate renames the method, the result is false, which merely costs a query.
+     */
+    private static boolean isFlushOfCommit() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.limit(COMMIT_FRAMES_MAX)
+                        .anyMatch(frame -> frame.getMethodName().equals("flushBeforeTransactionCompletion")));
     }
 
     @Override
@@ -91,19 +135,19 @@ final class WriteListener
 
     @Override
     public boolean onPreUpdate(PreUpdateEvent event) {
-        beforeWrite(event, event.getPersister(), event.getId());
+        beforeWrite(event, event.getPersister(), event.getId(), false);
         return false;
     }
 
     @Override
     public boolean onPreUpsert(PreUpsertEvent event) {
-        beforeWrite(event, event.getPersister(), event.getId());
+        beforeWrite(event, event.getPersister(), event.getId(), false);
         return false;
     }
 
     @Override
     public boolean onPreDelete(PreDeleteEvent event) {
-        beforeWrite(event, event.getPersister(), event.getId());
+        beforeWrite(event, event.getPersister(), event.getId(), true);
         String entity = event.getPersister().getEntityName();
         for (CollectionTable table : mapping.ownedBy(entity)) {
             if (table.cascades()) {
@@ -116,9 +160,12 @@ final class WriteListener
         return false;
     }
 
-    private void beforeWrite(Object event, EntityPersister entity, Object id) {
+    private void beforeWrite(Object event, EntityPersister entity, Object id, boolean deletes) {
         onEntity(event, entity, (rows, session) -> {
             for (EntityTable table : mapping.ofEntity(entity.getEntityName())) {
+                if (deletes || table.secondary()) {
+                    rows.of(table.table()).expectDeletes();
+                }
                 if (table.secondary()) {
                     rows.of(table.table()).lockSecondary(table.row(id, session));
                 } else {
@@ -217,18 +264,29 @@ final class WriteListener
             Object owner,
             CollectionWrite write)
             throws SQLException {
-        if (rows.isByOwner(table.table())) {
-            // Lock the owner's primary row, if the owner's entity has a recorded table. It may have none: an event
-            // without the owner object names only the class that declares the collection.
+        TableReader reader = rows.reader(table.table());
+        if (reader.isByOwner()) {
+            TouchedOwners touched = rows.byOwner(table.table());
+            Selector collection = table.rowsOf(owner, session);
+            // Lock the record through the owner's primary row, if the owner's entity has a recorded table. It may have
+            // none: an event without the owner object names only the class that declares the collection.
             boolean isNew = false;
             for (EntityTable ofOwner :
                     mapping.ofEntity(entity).stream().limit(1).toList()) {
-                isNew = rows.of(ofOwner.table()).lockOrExpect(ofOwner.row(owner, session));
+                TouchedRows ownerRows = rows.of(ofOwner.table());
+                Selector ownerRow = ofOwner.row(owner, session);
+                isNew = reader.knowsOwnRows() ? ownerRows.isInserted(ownerRow) : ownerRows.lockOrExpect(ownerRow);
+                if (reader.knowsOwnRows() && !isNew && !write.onlyInserts()) {
+                    touched.lockRecord(collection, ofOwner.table(), ownerRow);
+                }
             }
-            rows.byOwner(table.table()).beforeWrite(table.rowsOf(owner, session), isNew, write);
+            touched.beforeWrite(collection, isNew, write);
             return;
         }
         TouchedRows touched = rows.of(table.table());
+        if (!write.onlyInserts()) {
+            touched.expectDeletes();
+        }
         if (write.extent() != CollectionWrite.Extent.LISTED) {
             touched.lockAll(table.rowsOf(owner, session));
         }
@@ -265,7 +323,7 @@ final class WriteListener
         WeakReference<TransactionRows> known = transactions.get(coordinator);
         TransactionRows rows = known == null ? null : known.get();
         if (rows == null) {
-            rows = new TransactionRows(outbox);
+            rows = new TransactionRows(outbox, relayTables);
             coordinator.addObserver(rows);
             transactions.put(coordinator, new WeakReference<>(rows));
         }

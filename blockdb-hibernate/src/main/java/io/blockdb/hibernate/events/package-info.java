@@ -8,7 +8,8 @@
  * write to the transaction's {@code TransactionRows}, using {@code CollectionWrite} to predict the rows of a
  * collection. {@code TouchedRows} locks and reads the rows of one table, and {@code TouchedOwners} does so for a
  * collection table without a primary key. Just before the commit, {@code TransactionRows} inserts the changes into the
- * outbox.
+ * outbox, unless {@link io.blockdb.hibernate.events.RelayTables} finds that they belong to another tenant's tables.
+ * {@code RowTrace} detects the writes of other transactions after a rollback to a savepoint.
  */
 @NullMarked
 package io.blockdb.hibernate.events;

@@ -23,6 +23,10 @@ final class ColumnChoice {
     private final Choice choice;
     private final Dialect dialect;
     private final Set<String> matched = new HashSet<>();
+
+    /** The qualified names of the columns that {@code blockdb.include} may list. */
+    private final Set<String> recordable = new HashSet<>();
+
     private final Map<String, String> ledgerNames = new TreeMap<>();
 
     ColumnChoice(Choice choice, Dialect dialect) {
@@ -68,32 +72,60 @@ final class ColumnChoice {
         return name;
     }
 
-    /**
-     * Returns the columns of a table that are recorded, as a map from each column's name in the record to its SQL
-     * identifier.
-     *
-     * @param omitted the columns to omit silently, such as the version column
-     * @param secret the columns to treat as secrets even if their names do not suggest it
-     */
-    Map<String, String> recorded(Table table, Collection<String> omitted, Collection<String> secret) {
-        Map<String, String> columns = new TreeMap<>();
-        for (Column column : table.getColumns()) {
-            String name = nameOf(column);
-            String qualified = nameOf(table) + "." + name;
-            if (excludes(qualified) || omitted.contains(name)) {
-                continue;
-            }
-            if (secret.contains(name) || SecretNames.suggestsSecret(name)) {
-                LOG.log(Level.INFO, "The column " + qualified + " gets no history, because it may hold a secret");
-            } else {
-                columns.put(name, column.getQuotedName(dialect));
-            }
-        }
-        return columns;
+    String nameOf(Table table, Column column) {
+        return nameOf(table) + "." + nameOf(column);
     }
 
     /**
-     * Throws if an exclusion or a table name in the settings has matched nothing. A misspelt exclusion would otherwise
+     * The recorded columns of a table.
+     *
+     * @param sql maps each column's name in the record to its SQL identifier
+     * @param lobs the columns whose values Hibernate binds as a {@code Blob} or {@code Clob}
+     * @param cleared the columns that look like secrets, but are known to be none or are included by the settings
+     */
+    record Recorded(Map<String, String> sql, Set<String> lobs, Set<String> cleared) {}
+
+    /**
+     * Returns the columns of a table that are recorded.
+     *
+     * @param omitted the columns to omit silently, such as the version column
+     * @param secret the columns that look like secrets even if their own names do not suggest it
+     */
+    Recorded recorded(Table table, ColumnRoles roles, Collection<String> omitted, Collection<String> secret) {
+        Recorded recorded = new Recorded(new TreeMap<>(), new HashSet<>(), new HashSet<>());
+        for (Column column : table.getColumns()) {
+            String name = nameOf(column);
+            String qualified = nameOf(table, column);
+            if (excludes(qualified) || omitted.contains(name)) {
+                continue;
+            }
+            recordable.add(qualified);
+            boolean trusted = choice.included().contains(qualified) || roles.isHarmless(table, column);
+            if (secret.contains(name) || SecretNames.suggestsSecret(name)) {
+                if (!trusted) {
+                    LOG.log(
+                            Level.INFO,
+                            "The column " + qualified + " gets no history, because it may hold a secret."
+                                    + " If it holds none, add it to blockdb.include");
+                    continue;
+                }
+                recorded.cleared.add(name);
+            } else if (!trusted && SecretNames.mayBeSecret(name)) {
+                LOG.log(
+                        Level.WARNING,
+                        "The column " + qualified + " is recorded, but its name suggests a secret."
+                                + " Add it to blockdb.exclude or, if it holds none, to blockdb.include");
+            }
+            recorded.sql.put(name, column.getQuotedName(dialect));
+            if (roles.isLob(table, column)) {
+                recorded.lobs.add(name);
+            }
+        }
+        return recorded;
+    }
+
+    /**
+     * Throws if an exclusion, an inclusion or a table name in the settings has matched nothing. A misspelt exclusion would otherwise
      * permanently record data that was meant to be left out.
      */
     void requireAllMatched() {
@@ -103,6 +135,13 @@ final class ColumnChoice {
             throw new MappingException("blockdb.exclude has " + unknown
                     + ", but expects TABLE.COLUMN or the table of a collection. The recorded tables are "
                     + new TreeSet<>(ledgerNames.values()));
+        }
+        unknown.addAll(choice.included());
+        unknown.removeAll(recordable);
+        if (!unknown.isEmpty()) {
+            throw new MappingException("blockdb.include has " + unknown
+                    + ", but expects TABLE.COLUMN, and neither a version column nor an excluded one."
+                    + " The recorded tables are " + new TreeSet<>(ledgerNames.values()));
         }
         unknown.addAll(choice.tables().keySet());
         unknown.removeAll(ledgerNames.values());

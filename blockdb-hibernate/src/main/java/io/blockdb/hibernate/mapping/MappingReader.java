@@ -18,20 +18,24 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.hibernate.MappingException;
 import org.hibernate.boot.Metadata;
+import org.hibernate.boot.spi.SessionFactoryOptions;
 import org.hibernate.dialect.Dialect;
 import org.hibernate.dialect.H2Dialect;
 import org.hibernate.dialect.MySQLDialect;
 import org.hibernate.dialect.PostgreSQLDialect;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.mapping.Collection;
+import org.hibernate.mapping.Column;
 import org.hibernate.mapping.Join;
 import org.hibernate.mapping.OneToMany;
 import org.hibernate.mapping.PersistentClass;
 import org.hibernate.mapping.Table;
 import org.hibernate.mapping.UnionSubclass;
+import org.hibernate.metamodel.mapping.JdbcMapping;
 import org.hibernate.metamodel.mapping.ModelPart;
 import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.persister.entity.EntityPersister;
+import org.hibernate.type.descriptor.jdbc.JdbcLiteralFormatter;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +53,11 @@ final class MappingReader {
     private final Product product;
     private final ColumnChoice columns;
 
+    /** The entities that the settings name, with their whole inheritance hierarchies. */
+    private final Set<PersistentClass> chosenEntities = new LinkedHashSet<>();
+
+    private final ColumnRoles roles;
+
     /** The recorded tables that store entities, keyed by their qualified SQL names. */
     private final Map<String, RecordedTable> entityTables = new LinkedHashMap<>();
 
@@ -64,6 +73,9 @@ final class MappingReader {
         Dialect dialect = factory.getJdbcServices().getDialect();
         this.product = productOf(dialect);
         this.columns = new ColumnChoice(choice, dialect);
+        new TreeSet<>(choice.entities())
+                .forEach(name -> chosenEntities.addAll(hierarchyOf(find(name).getRootClass())));
+        this.roles = new ColumnRoles(metadata, chosenEntities, columns::nameOf);
     }
 
     private static Product productOf(Dialect dialect) {
@@ -80,22 +92,19 @@ final class MappingReader {
     }
 
     RecordedMapping read() {
-        if (factory.getSessionFactoryOptions().isMultiTenancyEnabled()) {
+        if (factory.getSessionFactoryOptions().isMultiTenancyEnabled() || hasTenantSchemaMapper()) {
             throw refusal("tenants with their own databases or schemas", "their rows would share records");
         }
-        Set<PersistentClass> chosen = new LinkedHashSet<>();
-        new TreeSet<>(choice.entities())
-                .forEach(name -> chosen.addAll(hierarchyOf(find(name).getRootClass())));
-        chosen.forEach(entity -> tablesOf(entity).forEach(table -> addEntityTable(entity, table)));
+        chosenEntities.forEach(entity -> tablesOf(entity).forEach(table -> addEntityTable(entity, table)));
         metadata.getEntityBindings().forEach(this::addWriter);
         List<Collection> all = metadata.getCollectionBindings().stream()
-                .sorted(Comparator.comparing(collection -> !chosen.contains(collection.getOwner())))
+                .sorted(Comparator.comparing(collection -> !chosenEntities.contains(collection.getOwner())))
                 .toList();
         for (Collection collection : all) {
             if (collection.getElement() instanceof OneToMany association) {
                 addAssociation(collection, association.getAssociatedClass());
             } else if (!collection.isInverse()) {
-                addCollectionTable(collection, chosen.contains(collection.getOwner()));
+                addCollectionTable(collection, chosenEntities.contains(collection.getOwner()));
             }
         }
         metadata.getEntityBindings().forEach(this::requireNoCollectionTable);
@@ -106,6 +115,20 @@ final class MappingReader {
                 entities,
                 collections,
                 owned);
+    }
+
+    /** Returns whether a {@code TenantSchemaMapper} is configured. Hibernate 6.6 lacks that feature and its getter. */
+    private boolean hasTenantSchemaMapper() {
+        try {
+            return SessionFactoryOptions.class
+                            .getMethod("getTenantSchemaMapper")
+                            .invoke(factory.getSessionFactoryOptions())
+                    != null;
+        } catch (NoSuchMethodException olderHibernate) {
+            return false;
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("BlockDB cannot read the tenant settings of this Hibernate", e);
+        }
     }
 
     private PersistentClass find(String name) {
@@ -177,10 +200,14 @@ final class MappingReader {
                         || !entity.getIdentityTable().equals(table)
                 ? List.of()
                 : entity.getVersion().getColumns().stream().map(columns::nameOf).toList();
-        Map<String, String> recorded = columns.recorded(table, version, hasSecretKey(table, id) ? key : List.of());
-        requireRecorded(entity.getEntityName(), table, key, recorded);
+        ColumnChoice.Recorded recorded =
+                columns.recorded(table, roles, version, hasSecretKey(table, id) ? key : List.of());
+        requireRecorded(entity.getEntityName(), table, key, recorded.sql());
+        RecordedTable.Details details = new RecordedTable.Details(recorded.lobs(), recorded.cleared(), null);
         entityTables.put(
-                sqlOf(table), new RecordedTable(product, columns.ledgerName(table), sqlOf(table), recorded, key, null));
+                sqlOf(table),
+                new RecordedTable(
+                        product, columns.ledgerName(table), sqlOf(table), recorded.sql(), key, null, details));
     }
 
     private boolean hasSecretKey(Table table, ModelPart key) {
@@ -195,7 +222,8 @@ final class MappingReader {
             throw refusal(
                     subject,
                     "its rows in " + columns.nameOf(table) + " are found by " + key
-                            + ", so none of these columns may be excluded or look like a secret");
+                            + ", so none of these columns may be excluded or look like a secret."
+                            + " If one holds no secret, add it to blockdb.include");
         }
     }
 
@@ -285,17 +313,25 @@ final class MappingReader {
             throw shared(collection.getRole(), table);
         } else if (!chosen || columns.excludes(columns.nameOf(table))) {
             return;
-        } else if (collection.getSoftDeleteColumn() != null) {
-            throw refusal(collection.getRole(), "it has soft deletes. " + excluding(table));
         }
         requireOwnerId(collection);
         CollectionPersister persister = persisterOf(collection);
         List<String> owner = CollectionTable.ownerColumns(persister);
         ModelPart element = persister.getAttributeMapping().getElementDescriptor();
-        Map<String, String> recorded = columns.recorded(
-                table, List.of(), hasSecretKey(table, element) ? MappedValues.columnsOf(element) : List.of());
-        requireRecorded(collection.getRole(), table, owner, recorded);
+        Column deleted = collection.getSoftDeleteColumn();
+        ColumnChoice.Recorded recorded = columns.recorded(
+                table,
+                roles,
+                deleted == null ? List.of() : List.of(columns.nameOf(deleted)),
+                hasSecretKey(table, element) ? MappedValues.columnsOf(element) : List.of());
+        requireRecorded(collection.getRole(), table, owner, recorded.sql());
         List<String> key = CollectionTable.keyColumns(persister);
+        // If the element only looks like a secret, keep one record for each owner, as when it is omitted. Keys are
+        // permanent, and new ones would cut existing records off from their history.
+        boolean hasKey = key.stream()
+                .allMatch(column -> owner.contains(column)
+                        || (recorded.sql().containsKey(column)
+                                && !recorded.cleared().contains(column)));
         List<RecordedTable> owners = hierarchyOf(collection.getOwner()).stream()
                 .map(entity -> entities.get(entity.getEntityName()))
                 .filter(Objects::nonNull)
@@ -306,11 +342,31 @@ final class MappingReader {
                 product,
                 columns.ledgerName(table),
                 sqlOf(table),
-                recorded,
-                recorded.keySet().containsAll(key) ? key : List.of(),
-                new RecordedTable.Owner(owner, owners));
+                recorded.sql(),
+                hasKey ? key : List.of(),
+                new RecordedTable.Owner(owner, owners),
+                new RecordedTable.Details(
+                        recorded.lobs(), recorded.cleared(), deleted == null ? null : notDeleted(persister, deleted)));
         collectionTables.put(sqlOf(table), added);
         add(collection, added, null);
+    }
+
+    /**
+     * Returns the SQL condition that a collection's row is not soft-deleted. Such rows are recorded as deleted, so a
+     * collection has the same history whether or not it inherits its owner's {@code @SoftDelete}, as it does in
+     * Hibernate 7 but not in 6.6.
+     */
+    @SuppressWarnings("unchecked") // The converter and the formatter belong to the same boolean indicator.
+    private String notDeleted(CollectionPersister collection, Column indicator) {
+        Dialect dialect = factory.getJdbcServices().getDialect();
+        JdbcMapping type =
+                collection.getAttributeMapping().getSoftDeleteMapping().getJdbcMapping();
+        if (type.getJdbcType().isTemporal()) {
+            return indicator.getQuotedName(dialect) + " IS NULL";
+        }
+        Object live = type.convertToRelationalValue(false);
+        return indicator.getQuotedName(dialect) + " = "
+                + ((JdbcLiteralFormatter<Object>) type.getJdbcLiteralFormatter()).toJdbcLiteral(live, dialect, null);
     }
 
     private CollectionPersister persisterOf(Collection collection) {

@@ -1,5 +1,6 @@
 package io.blockdb.hibernate.spring;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -12,12 +13,15 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  */
 @ConfigurationProperties("blockdb")
 record BlockDbProperties(
+        @DefaultValue("true") boolean enabled,
         @Nullable String directory,
         @DefaultValue List<String> url,
         @Nullable String token,
         @DefaultValue List<String> entities,
         @DefaultValue List<String> exclude,
-        @DefaultValue Map<String, String> tables) {
+        @DefaultValue List<String> include,
+        @DefaultValue Map<String, String> tables,
+        @Nullable Duration reconcileEvery) {
 
     /** Returns a description that lists only the entities, so that the token cannot leak into logs. */
     @Override

@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.sql.Types;
 import java.util.HexFormat;
 import java.util.Locale;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  *     JDBC driver would apply its own time zone
  * @param sortKey an SQL expression for the column whose ORDER BY order agrees with its comparison operators
  * @param roundedType the SQL type to which the database rounds the column's values, or null if it does not round them
+ * @param large whether a value can be too long to fetch whole; see {@link LargeValues}
+ * @param formerType the column's own type if it holds the number of a large object without being declared as an
+ *     {@code oid}, and otherwise null. Release 0.6.0 recorded that number instead of the object
  */
 record Column(
         Product product,
@@ -25,15 +29,29 @@ record Column(
         ColumnType type,
         String expression,
         String sortKey,
-        @Nullable String roundedType) {
+        @Nullable String roundedType,
+        boolean large,
+        @Nullable ColumnType formerType) {
     private static final String MYSQL_EPOCH = "TIMESTAMP '1970-01-01 00:00:00'";
+
+    /** The PostgreSQL types in which Hibernate can store the number of a large object, apart from {@code oid}. */
+    private static final Set<String> HOLD_OIDS = Set.of("text", "varchar", "bpchar", "int8", "int4", "numeric");
 
     /**
      * Creates a column, and chooses how to read it from the database product and the column's type.
      *
      * @param declared the name of the column's type, as the database reports it
+     * @param precision the column's maximum length, as the driver reports it
+     * @param lob whether Hibernate binds the column's values as a {@code Blob} or {@code Clob}
      */
-    static Column of(Product product, String name, String sql, String declared, @Nullable String roundedType) {
+    static Column of(
+            Product product,
+            String name,
+            String sql,
+            String declared,
+            int precision,
+            @Nullable String roundedType,
+            boolean lob) {
         String type = declared.toLowerCase(Locale.ROOT);
         Reading reading = switch (product) {
             case H2 -> ofH2(type);
@@ -42,7 +60,23 @@ record Column(
         };
         // MySQL sorts ENUM values by their position, but compares them as strings. CONCAT makes both use strings.
         String sortKey = product == Product.MYSQL && type.startsWith("enum") ? "CONCAT(" + sql + ")" : sql;
-        return new Column(product, name, sql, reading.type, reading.expression.replace("#", sql), sortKey, roundedType);
+        ColumnType formerType = null;
+        if (lob && product == Product.POSTGRESQL && HOLD_OIDS.contains(type)) {
+            formerType = reading.type;
+            reading = ofPostgreSql("oid");
+        }
+        boolean large = reading.type == ColumnType.LARGE_OBJECT || isLarge(product, type, precision);
+        String expression = reading.expression.replace("#", sql);
+        return new Column(product, name, sql, reading.type, expression, sortKey, roundedType, large, formerType);
+    }
+
+    private static boolean isLarge(Product product, String type, int precision) {
+        return switch (product) {
+            case H2 -> type.endsWith("large object");
+            case MYSQL -> type.matches("(medium|long)(blob|text).*|json");
+            case POSTGRESQL ->
+                type.matches("bytea|text|jsonb?|xml") || (type.equals("varchar") && precision > ColumnType.LENGTH_MAX);
+        };
     }
 
     /**
@@ -113,7 +147,7 @@ record Column(
             case "timestamptz" -> new Reading(ColumnType.INSTANT, "CAST(# AT TIME ZONE 'UTC' AS text)");
             case "uuid" -> new Reading(ColumnType.UUID_TEXT, text);
             case "bytea" -> new Reading(ColumnType.BINARY);
-            case "oid" -> new Reading(ColumnType.LARGE_OBJECT, "lo_get(#)");
+            case "oid" -> new Reading(ColumnType.LARGE_OBJECT, text);
             case "json", "jsonb" -> new Reading(ColumnType.JSON, text);
             case "_timestamptz" ->
                 new Reading(

@@ -1,6 +1,5 @@
 package io.blockdb.hibernate.sql;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.io.NumberOutput;
@@ -9,7 +8,6 @@ import io.blockdb.client.rows.JsonText;
 import io.blockdb.proof.Sha256;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.HexFormat;
@@ -52,7 +50,7 @@ enum ColumnType {
      * The maximum length of a value that is recorded in full, in characters. A longer value is recorded as its SHA-256
      * digest and length.
      */
-    private static final int LENGTH_MAX = 32 << 10;
+    static final int LENGTH_MAX = 32 << 10;
 
     private static final Pattern TRAILING_ZEROS = Pattern.compile("\\.0+$|(\\.\\d*[1-9])0+$");
     private static final Pattern FINITE = Pattern.compile("-?\\d+(\\.\\d+)?([eE][+-]?\\d{1,3})?");
@@ -82,7 +80,7 @@ enum ColumnType {
     /** Reads a column of the current row in its canonical string form. Returns null for SQL NULL. */
     @Nullable
     String text(ResultSet row, int index) throws SQLException {
-        if (this == BINARY || this == UUID_BYTES || this == LARGE_OBJECT) {
+        if (this == BINARY || this == UUID_BYTES) {
             byte[] bytes = row.getBytes(index);
             return bytes == null ? null : text(bytes);
         }
@@ -129,7 +127,7 @@ enum ColumnType {
     }
 
     String json(ResultSet row, int index) throws SQLException {
-        if (this == BINARY || this == LARGE_OBJECT) {
+        if (this == BINARY) {
             byte[] bytes = row.getBytes(index);
             return bytes == null ? "null" : json(bytes);
         }
@@ -137,24 +135,12 @@ enum ColumnType {
         return text == null ? "null" : json(text);
     }
 
-    /**
-     * Returns the JSON for a binary value. A large value becomes the digest of its hexadecimal form, which is hashed in
-     * chunks because the whole string would take four times the value's memory.
-     */
-    private String json(byte[] bytes) {
-        if (bytes.length <= LENGTH_MAX || (this == LARGE_OBJECT && Utf8.decode(bytes) != null)) {
-            return json(text(bytes));
-        }
-        MessageDigest sha256 = Sha256.create();
-        sha256.update("\\x".getBytes(US_ASCII));
-        for (int from = 0; from < bytes.length; from += LENGTH_MAX) {
-            int to = Math.min(bytes.length, from + LENGTH_MAX);
-            sha256.update(HexFormat.of().formatHex(bytes, from, to).getBytes(US_ASCII));
-        }
-        return JsonText.digest(sha256.digest(), 2 + 2L * bytes.length);
+    /** Returns the JSON for a binary value, or for the content of a large object, that is already in memory. */
+    String json(byte[] bytes) {
+        return json(text(bytes));
     }
 
-    private String json(String text) {
+    String json(String text) {
         if (text.length() > LENGTH_MAX) {
             return digest(text);
         }

@@ -27,6 +27,15 @@ public enum Product {
         this.forUpdate = forUpdate;
     }
 
+    /** Returns a query whose only value says whether the connection reaches a replica or a read-only database. */
+    String readOnlyQuery() {
+        return switch (this) {
+            case H2 -> "SELECT READONLY()";
+            case MYSQL -> "SELECT CAST(@@read_only AS CHAR) NOT IN ('0', 'OFF')";
+            case POSTGRESQL -> "SELECT CAST(current_setting('transaction_read_only') AS boolean)";
+        };
+    }
+
     /**
      * Returns the locking clause to append to a SELECT, which may be empty. MySQL needs one even for {@link Lock#HELD},
      * because InnoDB serves non-locking reads from the transaction's snapshot.

@@ -6,6 +6,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs SQL queries on the connection of an open transaction.
@@ -13,7 +14,7 @@ import java.util.List;
  * @param timeoutSeconds the transaction's remaining time, which becomes each query's timeout; 0 for no limit
  */
 public record Queries(Connection connection, int timeoutSeconds) {
-    interface Reader<T> {
+    interface Reader<T extends @Nullable Object> {
         T read(ResultSet result) throws SQLException;
     }
 
@@ -28,7 +29,8 @@ public record Queries(Connection connection, int timeoutSeconds) {
         });
     }
 
-    <T> T query(String sql, List<Parameter> parameters, Reader<T> ofResult) throws SQLException {
+    <T extends @Nullable Object> T query(String sql, List<Parameter> parameters, Reader<T> ofResult)
+            throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             if (timeoutSeconds > 0) {
                 statement.setQueryTimeout(timeoutSeconds);

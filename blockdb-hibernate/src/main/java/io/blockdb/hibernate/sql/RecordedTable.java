@@ -1,10 +1,15 @@
 package io.blockdb.hibernate.sql;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.blockdb.client.Key;
+import io.blockdb.proof.Sha256;
 import java.lang.System.Logger.Level;
+import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +27,7 @@ public final class RecordedTable {
     private final Map<String, String> columns;
     private final List<String> key;
     private final @Nullable Owner owner;
+    private final Details details;
 
     /**
      * The cached reader for this table. It is created on first use, because it needs the database's catalogue, and an
@@ -39,6 +45,18 @@ public final class RecordedTable {
     public record Owner(List<String> columns, List<RecordedTable> tables) {}
 
     /**
+     * What the mapping says about reading a table, beyond the names of its columns.
+     *
+     * @param lobs the columns whose values Hibernate binds as a {@code Blob} or {@code Clob}
+     * @param formerlyOmitted the recorded columns that release 0.6.0 omitted, because their names suggest a secret
+     * @param live the SQL condition that a row is not soft-deleted, or null if all rows are recorded
+     */
+    public record Details(
+            Set<String> lobs,
+            Set<String> formerlyOmitted,
+            @Nullable String live) {}
+
+    /**
      * Creates the description of a table, without accessing the database.
      *
      * @param name the name of the ledger table
@@ -53,13 +71,15 @@ public final class RecordedTable {
             String sql,
             Map<String, String> columns,
             List<String> key,
-            @Nullable Owner owner) {
+            @Nullable Owner owner,
+            Details details) {
         this.product = product;
         this.name = name;
         this.sql = sql;
         this.columns = columns;
         this.key = key;
         this.owner = owner;
+        this.details = details;
     }
 
     public String name() {
@@ -84,6 +104,34 @@ public final class RecordedTable {
         return new TableCatalog(product, queries, sql).hasRowSecurity();
     }
 
+    /** Returns the physical table that a connection reaches under this table's name. The table need not exist. */
+    public Location location(Queries queries) throws SQLException {
+        return queries.list("SELECT " + Location.expressions(product, sql), List.of(), row -> Location.read(row, 1))
+                .get(0);
+    }
+
+    /** Returns whether a connection reaches a read-only copy of this table, such as a replica's. */
+    public boolean isReadOnly(Queries queries) throws SQLException {
+        return queries.list(product.readOnlyQuery(), List.of(), row -> row.getBoolean(1))
+                .contains(true);
+    }
+
+    /**
+     * Takes PostgreSQL's advisory lock for one record of this table, until the transaction ends. It orders the writers
+     * of a record that merges several rows, without blocking updates of the owning entity.
+     *
+     * @param wait whether to wait for another holder, instead of returning false
+     */
+    public boolean lockRecord(Queries queries, String recordKey, boolean wait) throws SQLException {
+        long id = ByteBuffer.wrap(Sha256.create().digest((name + "/" + recordKey).getBytes(UTF_8)))
+                .getLong();
+        return queries.list(
+                        wait ? "SELECT true FROM pg_advisory_xact_lock(?)" : "SELECT pg_try_advisory_xact_lock(?)",
+                        List.of((statement, index) -> statement.setLong(index, id)),
+                        row -> row.getBoolean(1))
+                .contains(true);
+    }
+
     public Key recordKey(String text) {
         return Key.of(name, text);
     }
@@ -99,7 +147,8 @@ public final class RecordedTable {
 
     private TableReader describe(Queries queries) throws SQLException {
         TableCatalog catalog = new TableCatalog(product, queries, sql);
-        List<Column> described = catalog.describe(columns);
+        List<Column> described = catalog.describe(columns, details.lobs);
+        boolean hasXmin = catalog.hasXmin();
         List<String> primary = catalog.primaryKey().stream()
                 .map(column ->
                         key.stream().filter(column::equalsIgnoreCase).findAny().orElse(column))
@@ -109,7 +158,8 @@ public final class RecordedTable {
                 .allMatch(
                         column -> !key.contains(column.name()) || column.type().canBeKey());
         if (owner == null || (hasKey && exact)) {
-            return new TableReader(product, sql, described, hasKey ? primary : key, hasKey, List.of());
+            return new TableReader(
+                    product, sql, described, hasKey ? primary : key, hasKey, List.of(), details, hasXmin);
         }
         if (!catalog.hasIndexOn(owner.columns)) {
             LOG.log(
@@ -124,6 +174,6 @@ public final class RecordedTable {
         List<String> ofOwner = first.reader(queries).keyColumns().stream()
                 .map(column -> owner.columns.get(first.key.indexOf(column)))
                 .toList();
-        return new TableReader(product, sql, described, ofOwner, false, owner.tables);
+        return new TableReader(product, sql, described, ofOwner, false, owner.tables, details, hasXmin);
     }
 }

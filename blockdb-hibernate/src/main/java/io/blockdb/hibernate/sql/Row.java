@@ -7,15 +7,27 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The content of an SQL row as read from the database, or of a ledger record that merges several rows of a collection.
  *
  * @param key the string forms of the columns that make up the record's key
  * @param fields maps the name of each recorded column to its value as JSON
+ * @param former the same content in the representation of release 0.6.0, which existing records may still have; null
+ *     if the table has no column whose representation differs
+ * @param location the physical table from which the row was read
+ * @param own whether the reading transaction has written this version of the row. Always false unless the reader
+ *     {@linkplain TableReader#knowsOwnRows knows}
  */
-public record Row(List<String> key, Map<String, String> fields) {
+public record Row(
+        List<String> key,
+        Map<String, String> fields,
+        @Nullable Row former,
+        Location location,
+        boolean own) {
     /**
      * The maximum total length of a record's field values, in characters. That much fits into one outbox row, even
      * after escaping and UTF-8 encoding.
@@ -33,7 +45,12 @@ public record Row(List<String> key, Map<String, String> fields) {
     }
 
     public ColumnHashes hashes() {
-        return ColumnHashes.of(fields);
+        ColumnHashes present = ColumnHashes.of(fields);
+        if (former == null) {
+            return present;
+        }
+        ColumnHashes earlier = former.hashes();
+        return earlier.agreesWith(present) ? present : new ColumnHashes(present.byColumn(), earlier);
     }
 
     /**
@@ -47,7 +64,13 @@ public record Row(List<String> key, Map<String, String> fields) {
         fields.replaceAll((column, first) -> keyColumns.contains(column)
                 ? first
                 : sorted.stream().map(row -> row.fields.get(column)).collect(Collectors.joining(",", "[", "]")));
-        return new Row(rows.get(0).key, fields);
+        List<Row> formers =
+                rows.stream().map(Row::former).filter(Objects::nonNull).toList();
+        return rows.get(0).with(fields, formers.isEmpty() ? null : merged(formers, keyColumns));
+    }
+
+    Row with(Map<String, String> otherFields, @Nullable Row otherFormer) {
+        return new Row(key, otherFields, otherFormer, location, own);
     }
 
     /**
@@ -55,11 +78,12 @@ public record Row(List<String> key, Map<String, String> fields) {
      * digests. Rejecting an oversized row would make the application's commit fail.
      */
     Row fitted() {
+        Row fittedFormer = former == null ? null : former.fitted();
         if (fields.values().stream().mapToLong(String::length).sum() <= LENGTH_MAX) {
-            return this;
+            return with(fields, fittedFormer);
         }
         Map<String, String> digests = new LinkedHashMap<>(fields);
         digests.replaceAll((column, json) -> json.length() > DIGEST_LENGTH ? ColumnType.digest(json) : json);
-        return new Row(key, digests);
+        return with(digests, fittedFormer);
     }
 }

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,8 +25,9 @@ record TableCatalog(Product product, Queries queries, String table) {
      * Looks up the types of the given columns, and returns their descriptions in the map's order.
      *
      * @param columns maps each column's field name in a ledger record to its identifier in SQL statements
+     * @param lobs the columns whose values Hibernate binds as a {@code Blob} or {@code Clob}
      */
-    List<Column> describe(Map<String, String> columns) throws SQLException {
+    List<Column> describe(Map<String, String> columns, Set<String> lobs) throws SQLException {
         Map<String, String> declared = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         if (product == Product.MYSQL) {
             // Get MySQL's type names from the server. Those in the result set metadata depend on the driver and its
@@ -43,7 +45,14 @@ record TableCatalog(Product product, Queries queries, String table) {
                 int position = described.size() + 1;
                 String rounded = roundedType(
                         type.toLowerCase(Locale.ROOT), selected.getPrecision(position), selected.getScale(position));
-                described.add(Column.of(product, column.getKey(), column.getValue(), type, rounded));
+                described.add(Column.of(
+                        product,
+                        column.getKey(),
+                        column.getValue(),
+                        type,
+                        selected.getPrecision(position),
+                        rounded,
+                        lobs.contains(column.getKey())));
             }
             return described;
         });
@@ -64,6 +73,20 @@ record TableCatalog(Product product, Queries queries, String table) {
             case "timestamptz", "timestamp with time zone" -> "TIMESTAMP(" + scale + ") WITH TIME ZONE";
             default -> null;
         };
+    }
+
+    /**
+     * Returns whether queries can read PostgreSQL's system column {@code xmin}. A view has none, and privileges on
+     * single columns do not cover it.
+     */
+    boolean hasXmin() throws SQLException {
+        return product == Product.POSTGRESQL
+                && queries.list(
+                                "SELECT relkind IN ('r', 'p') AND has_table_privilege(oid, 'SELECT')"
+                                        + " FROM pg_class WHERE oid = CAST(? AS regclass)",
+                                tableName(),
+                                row -> row.getBoolean(1))
+                        .contains(true);
     }
 
     boolean hasRowSecurity() throws SQLException {

@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.function.Function;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,21 @@ public final class TableReader {
     /** The maximum number of selectors that are combined into one query. */
     private static final int SELECTORS_PER_QUERY = 200;
 
+    /**
+     * PostgreSQL's condition that the current transaction, or one of its subtransactions, has written a visible row.
+     * The row's xmin has only 32 bits, so it is expanded to the first transaction id at or after the current one. A
+     * visible row whose writer is still in progress, or is too new for the snapshot, can only be our own. The upper
+     * bound excludes older ids, which that expansion moves far into the future. A query that has waited for a row lock
+     * can return a version newer than its snapshot, and may then mistake it for our own.
+     */
+    private static final String IS_OWN = ("CASE WHEN # < txid_snapshot_xmax(txid_current_snapshot())"
+                    + " THEN txid_status(#) = 'in progress'"
+                    + " ELSE # < txid_snapshot_xmax(txid_current_snapshot()) + 1000000 END")
+            .replace(
+                    "#",
+                    "txid_current_if_assigned()"
+                            + " + ((CAST(CAST(xmin AS text) AS bigint) - txid_current_if_assigned()) & 4294967295)");
+
     private final Product product;
     private final String table;
     private final List<Column> columns;
@@ -36,13 +52,25 @@ public final class TableReader {
     private final List<Column> key;
     private final boolean keyIsPrimary;
     private final List<RecordedTable> owners;
+    private final RecordedTable.Details details;
+    private final boolean hasXmin;
     private final String select;
+
+    /** Whether release 0.6.0 recorded some column of this table differently, or not at all. */
+    private final boolean hasFormer;
+
+    /** The position of each column's first expression in the result of {@link #select}, counting from 1. */
+    private final Map<String, Integer> positions = new HashMap<>();
+
+    /** The position of the first expression after the columns. */
+    private final int trailer;
 
     /**
      * Creates a reader for a table whose column types are known.
      *
      * @param key the columns that make up a record's key
      * @param owners the tables of the owning entities if each record merges all rows of one owner; otherwise empty
+     * @param hasXmin whether queries can read PostgreSQL's system column {@code xmin}
      */
     TableReader(
             Product product,
@@ -50,7 +78,9 @@ public final class TableReader {
             List<Column> columns,
             List<String> key,
             boolean keyIsPrimary,
-            List<RecordedTable> owners) {
+            List<RecordedTable> owners,
+            RecordedTable.Details details,
+            boolean hasXmin) {
         this.product = product;
         this.table = table;
         this.columns = columns;
@@ -58,7 +88,21 @@ public final class TableReader {
         this.key = key.stream().map(this::column).toList();
         this.keyIsPrimary = keyIsPrimary;
         this.owners = owners;
-        this.select = "SELECT " + joined(columns, Column::expression) + " FROM " + table;
+        this.details = details;
+        this.hasXmin = hasXmin;
+        this.hasFormer = !details.formerlyOmitted().isEmpty()
+                || columns.stream().anyMatch(column -> column.formerType() != null);
+        StringJoiner selected = new StringJoiner(", ");
+        int position = 1;
+        for (Column column : columns) {
+            positions.put(column.name(), position);
+            boolean large = column.large() && !key.contains(column.name());
+            selected.add(large ? LargeValues.expressions(column, !owners.isEmpty()) : column.expression());
+            position += large ? 2 : 1;
+        }
+        this.trailer = position;
+        selected.add(Location.expressions(product, table));
+        this.select = "SELECT " + selected + (hasXmin ? ", " + IS_OWN : "") + " FROM " + table;
     }
 
     private Column column(String name) {
@@ -69,8 +113,17 @@ public final class TableReader {
         return columns.stream().map(text).collect(Collectors.joining(", "));
     }
 
-    List<String> keyColumns() {
+    public List<String> keyColumns() {
         return key.stream().map(Column::name).toList();
+    }
+
+    /**
+     * Returns whether the database tells which rows the reading transaction has {@linkplain Row#own written}, as
+     * PostgreSQL does for tables. The writers of a merged record then {@linkplain RecordedTable#lockRecord lock the
+     * record} instead of its owner.
+     */
+    public boolean knowsOwnRows() {
+        return hasXmin;
     }
 
     /**
@@ -149,21 +202,84 @@ public final class TableReader {
         // Force the primary key index. MySQL may otherwise scan all of a small table, and InnoDB locks every row that
         // it scans.
         String hint = product == Product.MYSQL && keyIsPrimary && by.containsAll(key) ? " FORCE INDEX (PRIMARY)" : "";
-        return queries.list(select + hint + " WHERE " + condition + product.clause(lock), parameters, this::row);
+        String live = details.live() == null ? "" : " AND " + details.live();
+        return queries.list(
+                select + hint + " WHERE " + condition + live + product.clause(lock),
+                parameters,
+                result -> row(queries, result, lock));
     }
 
-    private Row row(ResultSet result) throws SQLException {
+    private Row row(Queries queries, ResultSet result, Lock lock) throws SQLException {
+        List<String> keyTexts = keyTexts(result, this::position);
         Map<String, String> fields = new LinkedHashMap<>();
         for (Column column : columns) {
-            fields.put(column.name(), column.type().json(result, fields.size() + 1));
+            fields.put(
+                    column.name(),
+                    column.large() && !key.contains(column)
+                            ? LargeValues.json(
+                                    column,
+                                    queries,
+                                    result,
+                                    position(column),
+                                    sha256 -> pieces(queries, column, keyTexts, sha256, lock))
+                            : column.type().json(result, position(column)));
         }
-        return new Row(keyTexts(result, columns), fields);
+        Row row = new Row(
+                keyTexts, fields, null, Location.read(result, trailer), hasXmin && result.getBoolean(trailer + 2));
+        return hasFormer ? row.with(fields, row.with(formerFields(result, fields), null)) : row;
     }
 
-    private List<String> keyTexts(ResultSet result, List<Column> selected) throws SQLException {
+    private int position(Column column) {
+        return Objects.requireNonNull(positions.get(column.name()));
+    }
+
+    /** Returns the fields that release 0.6.0 recorded for the current row. */
+    private Map<String, String> formerFields(ResultSet result, Map<String, String> fields) throws SQLException {
+        Map<String, String> former = new LinkedHashMap<>(fields);
+        for (Column column : columns) {
+            if (key.contains(column)) {
+                continue;
+            }
+            if (details.formerlyOmitted().contains(column.name())) {
+                former.remove(column.name());
+            } else if (column.formerType() != null) {
+                former.put(column.name(), column.formerType().json(result, position(column) + 1));
+            }
+        }
+        return former;
+    }
+
+    /**
+     * Returns the pieces of a binary value in MySQL. If its row was read under a lock, so are they, or else InnoDB
+     * would take them from the transaction's snapshot.
+     *
+     * @param sha256 distinguishes the value from the others with the same record key; empty if there are none
+     */
+    private LargeValues.Pieces pieces(Queries queries, Column column, List<String> keyTexts, String sha256, Lock lock) {
+        List<Parameter> parameters = new ArrayList<>();
+        StringJoiner conditions = new StringJoiner(" AND ");
+        for (int i = 0; i < key.size(); i++) {
+            Parameter value = key.get(i).parameter(keyTexts.get(i));
+            parameters.add(value);
+            conditions.add(key.get(i).sql() + " = " + value.placeholder());
+        }
+        if (!sha256.isEmpty()) {
+            parameters.add((statement, index) -> statement.setString(index, sha256));
+            conditions.add("SHA2(" + column.sql() + ", 256) = ?");
+        }
+        String source = " FROM " + table + (keyIsPrimary ? " FORCE INDEX (PRIMARY)" : "") + " WHERE " + conditions
+                + " LIMIT 1" + product.clause(lock == Lock.NONE ? Lock.NONE : Lock.HELD);
+        return offset -> queries.<byte @Nullable []>query(
+                "SELECT SUBSTRING(" + column.sql() + ", " + (offset + 1) + ", " + LargeValues.PIECE_BYTES + ")"
+                        + source,
+                parameters,
+                found -> found.next() ? found.getBytes(1) : null);
+    }
+
+    private List<String> keyTexts(ResultSet result, ToIntFunction<Column> position) throws SQLException {
         List<String> texts = new ArrayList<>();
         for (Column column : key) {
-            texts.add(Objects.requireNonNull(column.type().text(result, selected.indexOf(column) + 1)));
+            texts.add(Objects.requireNonNull(column.type().text(result, position.applyAsInt(column))));
         }
         return texts;
     }
@@ -202,7 +318,7 @@ public final class TableReader {
         String sql = "SELECT " + selected + " FROM " + table + " WHERE " + conditions
                 + (isByOwner() ? " GROUP BY " + joined(key, Column::sql) : "")
                 + " ORDER BY " + joined(key, Column::sortKey) + " LIMIT " + limit;
-        return queries.list(sql, parameters, result -> keyTexts(result, key));
+        return queries.list(sql, parameters, result -> keyTexts(result, column -> key.indexOf(column) + 1));
     }
 
     /**

@@ -7,6 +7,8 @@
  * {@link io.blockdb.hibernate.sql.TableReader}. The reader fetches the rows that match a
  * {@link io.blockdb.hibernate.sql.Selector}, and returns each as a {@link io.blockdb.hibernate.sql.Row}. {@code Column}
  * and {@code ColumnType} convert the values to a canonical form that is independent of the driver and the time zone.
+ * {@code LargeValues} keeps long values out of memory. Each row also carries its
+ * {@link io.blockdb.hibernate.sql.Location}, which reveals a connection to another tenant's tables.
  */
 @NullMarked
 package io.blockdb.hibernate.sql;

@@ -173,10 +173,11 @@ function recorded([{ recording }], { retired, stolen }, dates) {
   if (!recording) {
     return claimOf([], [["old-format"], stolen]);
   }
-  const spans = dates.breaks.map(
-    ({ kind, from, until }) =>
-      `${from ? `from ${date(from)} ` : ""}until ${until ? date(until) : "now"} (${CAUSES[kind]})`,
-  );
+  const spans = dates.breaks.map(({ kind, from, until }) => {
+    // A relay records withheld edits under the kind "gap" too, because released checkers reject unknown kinds.
+    const withheld = recording.source === "outbox" && kind === "gap" ? ", or edits were withheld after an erasure" : "";
+    return `${from ? `from ${date(from)} ` : ""}until ${until ? date(until) : "now"} (${CAUSES[kind]}${withheld})`;
+  });
   // Name an outbox source even if there is a recording gap, because the recorded changes are still only those that the
   // application reported.
   const origin = recording.source === "outbox" ? SOURCES.outbox : "";

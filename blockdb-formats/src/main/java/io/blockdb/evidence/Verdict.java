@@ -203,7 +203,9 @@ public final class Verdict {
                 finding.limit(
                         Reason.BREAK,
                         recording.source() == Recording.Source.OUTBOX ? origin(recording.source()) : "",
-                        breaks.stream().map(Verdict::span).collect(Collectors.joining(", and ")));
+                        breaks.stream()
+                                .map(span -> span(span, recording.source()))
+                                .collect(Collectors.joining(", and ")));
             }
         }
         noteStolenKeys(finding);
@@ -218,10 +220,15 @@ public final class Verdict {
         };
     }
 
-    private static String span(Recording.Span span) {
+    /**
+     * Describes a recording gap. A relay records withheld edits under the kind "gap" too, because released checkers
+     * reject unknown kinds.
+     */
+    private static String span(Recording.Span span, Recording.Source source) {
+        boolean ofRelay = source == Recording.Source.OUTBOX && span.kind() == Recording.Kind.GAP;
         return (span.from() == 0 ? "" : "from " + date(span.from()) + " ") + "until "
                 + (span.until() == 0 ? "now" : date(span.until())) + " ("
-                + span.kind().cause() + ")";
+                + span.kind().cause() + (ofRelay ? ", or edits were withheld after an erasure" : "") + ")";
     }
 
     private Finding notRewritten(Map<LedgerId, Long> covered) {

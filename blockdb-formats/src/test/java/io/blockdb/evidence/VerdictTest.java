@@ -230,10 +230,11 @@ class VerdictTest extends VerdictFixture {
         assertTrue(expect("reported", history(), TICK).lines().get(2).contains(limit));
         recording = new Recording(
                 Recording.Source.OUTBOX, 0, time, List.of(new Recording.Span(Recording.Kind.GAP, 0, time, 0)));
-        assertTrue(expect("reported-with-gap", history(), "OPEN [receipts] [writes, erasures] [break] [no-checkpoint]")
+        String withGap = expect(
+                        "reported-with-gap", history(), "OPEN [receipts] [writes, erasures] [break] [no-checkpoint]")
                 .lines()
-                .get(2)
-                .contains(limit));
+                .get(2);
+        assertTrue(withGap.contains(limit) && withGap.contains("edits were withheld after an erasure"), withGap);
     }
 
     @Test
